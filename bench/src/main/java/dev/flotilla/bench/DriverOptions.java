@@ -76,15 +76,15 @@ final class DriverOptions {
    *
    * @param target the balancer's host:port, or the cluster's id
    */
-  record Opened(Driver.Factory drivers, String target, AutoCloseable network) {}
+  record OpenDrivers(Driver.Factory drivers, String target, AutoCloseable network) {}
 
   /** Rejects a workload whose operations the protocol does not support. */
   void check(Mix mix) {
     if (mix.scans() && protocol != ProtocolName.REST && protocol != ProtocolName.ETCD) {
-      throw refusal("workload " + mix.label() + " scans: use --protocol rest or etcd");
+      throw usageError("workload " + mix.label() + " scans: use --protocol rest or etcd");
     }
     if (mix.modifies() && (protocol == ProtocolName.FORM || protocol == ProtocolName.ETCD_JSON)) {
-      throw refusal(
+      throw usageError(
           "workload " + mix.label() + " writes conditionally: use --protocol rest, stream or etcd");
     }
   }
@@ -94,38 +94,38 @@ final class DriverOptions {
    *
    * @param threads the number of event loops of the native client
    */
-  Opened open(int threads) throws IOException {
+  OpenDrivers open(int threads) throws IOException {
     if (!(timeout > 0 && timeout <= 3_600)) {
-      throw refusal("--timeout: more than 0 and at most 3600");
+      throw usageError("--timeout: more than 0 and at most 3600");
     }
     if (separate && protocol != ProtocolName.STREAM && protocol != ProtocolName.ETCD) {
-      throw refusal(
+      throw usageError(
           "--separate-connections is for --protocol stream and etcd; the others always have them");
     }
-    Duration limit = Duration.ofNanos((long) (timeout * 1e9));
+    Duration requestTimeout = Duration.ofNanos((long) (timeout * 1e9));
     String authority = balancer.authority();
     return switch (protocol) {
-      case FORM -> atUrl(new FormProtocol(authority).drivers(server(), limit));
-      case REST -> atUrl(new RestProtocol(authority).drivers(server(), limit));
-      case ETCD_JSON -> atUrl(new EtcdJsonProtocol(authority).drivers(server(), limit));
-      case ETCD -> atUrl(EtcdClient.drivers(server(), separate, limit));
-      case STREAM -> nodes(threads, limit);
+      case FORM -> atUrl(new FormProtocol(authority).drivers(server(), requestTimeout));
+      case REST -> atUrl(new RestProtocol(authority).drivers(server(), requestTimeout));
+      case ETCD_JSON -> atUrl(new EtcdJsonProtocol(authority).drivers(server(), requestTimeout));
+      case ETCD -> atUrl(EtcdClient.drivers(server(), separate, requestTimeout));
+      case STREAM -> openNative(threads, requestTimeout);
     };
   }
 
   private InetSocketAddress server() {
     InetSocketAddress server = new InetSocketAddress(balancer.host(), balancer.port());
     if (server.isUnresolved()) {
-      throw refusal("--url: no address is known for " + balancer.host());
+      throw usageError("--url: no address is known for " + balancer.host());
     }
     return server;
   }
 
-  private Opened atUrl(Driver.Factory drivers) {
-    return new Opened(drivers, balancer.authority(), () -> {});
+  private OpenDrivers atUrl(Driver.Factory drivers) {
+    return new OpenDrivers(drivers, balancer.authority(), () -> {});
   }
 
-  private Opened nodes(int threads, Duration limit) throws IOException {
+  private OpenDrivers openNative(int threads, Duration requestTimeout) throws IOException {
     String id = cluster;
     List<String> addresses = nodes;
     if (nodes.isEmpty()) {
@@ -133,11 +133,11 @@ final class DriverOptions {
       id = file.cluster();
       addresses = file.nodes().stream().map(ClusterDirectory.Node::grpc).toList();
     }
-    NativeDrivers drivers = new NativeDrivers(id, addresses, threads, separate, limit);
-    return new Opened(drivers, drivers.cluster(), drivers);
+    NativeDrivers drivers = new NativeDrivers(id, addresses, threads, separate, requestTimeout);
+    return new OpenDrivers(drivers, drivers.cluster(), drivers);
   }
 
-  private ParameterException refusal(String message) {
+  private ParameterException usageError(String message) {
     return new ParameterException(spec.commandLine(), message);
   }
 }

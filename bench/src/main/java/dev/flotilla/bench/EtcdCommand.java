@@ -34,7 +34,7 @@ import picocli.CommandLine.Spec;
     sortOptions = false,
     showDefaultValues = true)
 final class EtcdCommand implements Callable<Integer> {
-  private static final int MAX = 100_000;
+  private static final int MAX_OPTION_VALUE = 100_000;
 
   @Option(names = "--url", description = "URL of the etcd endpoint.")
   private BalancerAddress server = new BalancerAddress("127.0.0.1", 2379);
@@ -58,10 +58,11 @@ final class EtcdCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws Exception {
-    if (Stream.of(watchers, leases, connections, seconds).anyMatch(n -> n < 1 || n > MAX)
+    if (Stream.of(watchers, leases, connections, seconds)
+            .anyMatch(n -> n < 1 || n > MAX_OPTION_VALUE)
         || warmup < 0
-        || warmup > MAX) {
-      throw new ParameterException(spec.commandLine(), "numbers are from 1 to " + MAX);
+        || warmup > MAX_OPTION_VALUE) {
+      throw new ParameterException(spec.commandLine(), "numbers are from 1 to " + MAX_OPTION_VALUE);
     }
     List<ManagedChannel> channels =
         EtcdClient.channels(new InetSocketAddress(server.host(), server.port()), connections);

@@ -11,7 +11,7 @@ final class ProgressLine implements Consumer<LoadRun.Tick> {
   private final PrintWriter out;
   private final boolean terminal;
   private String label = "";
-  private int written;
+  private int lineLength;
 
   ProgressLine(PrintWriter out, boolean terminal) {
     this.out = out;
@@ -19,8 +19,8 @@ final class ProgressLine implements Consumer<LoadRun.Tick> {
   }
 
   /** Sets the label of the following lines, such as the workload and number of clients. */
-  void begin(String what) {
-    label = what;
+  void begin(String newLabel) {
+    label = newLabel;
   }
 
   @Override
@@ -36,11 +36,11 @@ final class ProgressLine implements Consumer<LoadRun.Tick> {
             stats.successes() * 1e9 / tick.intervalNanos(),
             stats.latencies().getValueAtPercentile(99) / 1e6,
             stats.failureCount(),
-            stats.waiting() == 0 ? "" : "  " + stats.waiting() + " waiting");
+            stats.backlogSize() == 0 ? "" : "  " + stats.backlogSize() + " waiting");
     if (terminal) {
       clear();
       out.print(line);
-      written = line.length();
+      lineLength = line.length();
     } else {
       out.println(line);
     }
@@ -49,10 +49,10 @@ final class ProgressLine implements Consumer<LoadRun.Tick> {
 
   /** Erases the progress line. */
   void clear() {
-    if (written > 0) {
-      out.print("\r" + " ".repeat(written) + "\r");
+    if (lineLength > 0) {
+      out.print("\r" + " ".repeat(lineLength) + "\r");
       out.flush();
-      written = 0;
+      lineLength = 0;
     }
   }
 }

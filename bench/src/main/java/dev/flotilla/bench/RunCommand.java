@@ -1,12 +1,12 @@
 package dev.flotilla.bench;
 
+import dev.flotilla.bench.load.ArrivalSchedule;
 import dev.flotilla.bench.load.Dataset;
 import dev.flotilla.bench.load.Distribution;
 import dev.flotilla.bench.load.LoadPlan;
 import dev.flotilla.bench.load.LoadRun;
 import dev.flotilla.bench.load.Mix;
 import dev.flotilla.bench.load.OperationSource;
-import dev.flotilla.bench.load.Pace;
 import java.io.Console;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -73,7 +73,7 @@ final class RunCommand implements Callable<Integer> {
   }
 
   private static final JsonMapper JSON = JsonMapper.builder().build();
-  private static final int FORMAT = 2;
+  private static final int REPORT_FORMAT_VERSION = 2;
   private static final int MAX_ROWS = 100;
   private static final int MAX_CLIENTS = 10_000;
   private static final int MAX_THREADS = 64;
@@ -156,8 +156,8 @@ final class RunCommand implements Callable<Integer> {
   @Override
   public Integer call() throws Exception {
     workloads.forEach(driver::check);
-    Pace pace = check();
-    DriverOptions.Opened opened = driver.open(threads);
+    ArrivalSchedule pace = validateOptions();
+    DriverOptions.OpenDrivers opened = driver.open(threads);
     Console console = System.console();
     ProgressLine progress =
         new ProgressLine(spec.commandLine().getErr(), console != null && console.isTerminal());
@@ -168,7 +168,7 @@ final class RunCommand implements Callable<Integer> {
     }
   }
 
-  private int measure(Pace pace, DriverOptions.Opened opened, ProgressLine progress)
+  private int measure(ArrivalSchedule pace, DriverOptions.OpenDrivers opened, ProgressLine progress)
       throws IOException, InterruptedException {
     Dataset data = new Dataset(prefix, keys, valueBytes);
     LoadRun run = new LoadRun(progress, System::nanoTime);
@@ -181,12 +181,12 @@ final class RunCommand implements Callable<Integer> {
     List<RunReport.Row> rows = new ArrayList<>();
     RunReport report = report(pace, opened.target(), rows);
     PrintWriter out = spec.commandLine().getOut();
-    Consumer<RunReport.Row> finished =
+    Consumer<RunReport.Row> onRowFinished =
         row -> {
           progress.clear();
           if (output == OutputFormat.TEXT) {
             out.print(
-                rows.isEmpty() ? RunTable.head(report) + RunTable.row(row) : RunTable.row(row));
+                rows.isEmpty() ? RunTable.header(report) + RunTable.row(row) : RunTable.row(row));
             out.flush();
           }
           rows.add(row);
@@ -194,10 +194,11 @@ final class RunCommand implements Callable<Integer> {
     for (Mix mix : workloads) {
       for (int count : clients) {
         progress.begin(mix.label() + " " + count);
-        finished.accept(row(run, opened, data, mix, count, pace));
+        onRowFinished.accept(measureRow(run, opened, data, mix, count, pace));
         if (utilization != null) {
-          Pace open = open(Math.max(1, utilization * rows.getLast().operationsPerSecond()));
-          finished.accept(row(run, opened, data, mix, count, open));
+          ArrivalSchedule open =
+              openLoop(Math.max(1, utilization * rows.getLast().operationsPerSecond()));
+          onRowFinished.accept(measureRow(run, opened, data, mix, count, open));
         }
       }
     }
@@ -208,8 +209,13 @@ final class RunCommand implements Callable<Integer> {
     return rows.stream().allMatch(RunReport.Row::isClean) ? 0 : 1;
   }
 
-  private RunReport.Row row(
-      LoadRun run, DriverOptions.Opened opened, Dataset data, Mix mix, int count, Pace pace)
+  private RunReport.Row measureRow(
+      LoadRun run,
+      DriverOptions.OpenDrivers opened,
+      Dataset data,
+      Mix mix,
+      int count,
+      ArrivalSchedule pace)
       throws IOException, InterruptedException {
     Distribution keyDistribution = distribution == null ? mix.distribution() : distribution;
     LoadPlan plan =
@@ -225,13 +231,13 @@ final class RunCommand implements Callable<Integer> {
     return RunReport.Row.of(mix.label(), lowerCase(keyDistribution), count, run.run(plan));
   }
 
-  private RunReport report(Pace pace, String target, List<RunReport.Row> rows) {
+  private RunReport report(ArrivalSchedule pace, String target, List<RunReport.Row> rows) {
     return new RunReport(
-        FORMAT,
+        REPORT_FORMAT_VERSION,
         lowerCase(driver.protocol),
         target,
         driver.separate,
-        pace.isOpen() ? lowerCase(arrivals) : "closed",
+        pace.isOpenLoop() ? lowerCase(arrivals) : "closed",
         pace.perSecond(),
         threads,
         keys,
@@ -246,30 +252,30 @@ final class RunCommand implements Callable<Integer> {
     return constant.name().toLowerCase(Locale.ROOT);
   }
 
-  private Pace check() {
-    require("rows", clients.size() * workloads.size(), 1, MAX_ROWS);
-    clients.forEach(count -> require("--clients", count, 1, MAX_CLIENTS));
-    require("--threads", threads, 1, MAX_THREADS);
-    require("--keys", keys, 1, Dataset.MAX_LOADED);
-    require("--value-bytes", valueBytes, 0, MAX_VALUE_BYTES);
-    require("--seconds", seconds, 0.001, Integer.MAX_VALUE);
-    require("--warmup", warmup, 0, Integer.MAX_VALUE);
-    require("--backlog", backlog, 0, MAX_PER_SECOND);
+  private ArrivalSchedule validateOptions() {
+    requireInRange("rows", clients.size() * workloads.size(), 1, MAX_ROWS);
+    clients.forEach(count -> requireInRange("--clients", count, 1, MAX_CLIENTS));
+    requireInRange("--threads", threads, 1, MAX_THREADS);
+    requireInRange("--keys", keys, 1, Dataset.MAX_INITIAL_KEYS);
+    requireInRange("--value-bytes", valueBytes, 0, MAX_VALUE_BYTES);
+    requireInRange("--seconds", seconds, 0.001, Integer.MAX_VALUE);
+    requireInRange("--warmup", warmup, 0, Integer.MAX_VALUE);
+    requireInRange("--backlog", backlog, 0, MAX_PER_SECOND);
     if (utilization != null) {
-      require("--utilization", utilization, 0.01, 1);
+      requireInRange("--utilization", utilization, 0.01, 1);
     }
     if (rate == null) {
-      return Pace.CLOSED;
+      return ArrivalSchedule.CLOSED_LOOP;
     }
-    require("--rate", rate, 0.001, MAX_PER_SECOND);
-    return open(rate);
+    requireInRange("--rate", rate, 0.001, MAX_PER_SECOND);
+    return openLoop(rate);
   }
 
-  private Pace open(double perSecond) {
-    return new Pace(perSecond, arrivals == Arrivals.POISSON, backlog);
+  private ArrivalSchedule openLoop(double perSecond) {
+    return new ArrivalSchedule(perSecond, arrivals == Arrivals.POISSON, backlog);
   }
 
-  private void require(String what, double value, double min, double max) {
+  private void requireInRange(String what, double value, double min, double max) {
     if (!(value >= min && value <= max)) {
       throw new ParameterException(
           spec.commandLine(), String.format(Locale.ROOT, "%s: from %s to %.0f", what, min, max));

@@ -83,7 +83,7 @@ record RunReport(
           stats.failureCount(),
           Failures.of(stats.failures()),
           stats.conflicts(),
-          new OpenLoop(stats.due(), stats.notStarted(), stats.waiting()),
+          new OpenLoop(stats.scheduled(), stats.dropped(), stats.backlogSize()),
           result.reconnects(),
           rounded(result.clientCpuNanos() / 1e3 / Math.max(1, operations), 10),
           rounded((double) result.clientCpuNanos() / result.measuredNanos(), 100));
@@ -145,7 +145,7 @@ record RunReport(
     }
   }
 
-  private static double rounded(double value, int parts) {
-    return (double) Math.round(value * parts) / parts;
+  private static double rounded(double value, int scale) {
+    return (double) Math.round(value * scale) / scale;
   }
 }

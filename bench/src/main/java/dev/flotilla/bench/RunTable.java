@@ -12,7 +12,7 @@ final class RunTable {
   private RunTable() {}
 
   /** Formats the run's settings and the column headers. */
-  static String head(RunReport run) {
+  static String header(RunReport run) {
     return format(
         """
         %s at %s%s, %,d keys, %,d-byte values, %s, %d thread%s, %.0f s after %.0f s of warm-up

@@ -32,15 +32,15 @@ class RunReportTest {
     Stats stats = new Stats();
     for (int i = 0; i < 100; i++) {
       boolean isLast = i == 99;
-      stats.succeeded(
+      stats.recordSuccess(
           isLast ? LoadOperation.Kind.WRITE : LoadOperation.Kind.READ,
           isLast ? 50_000_000 : 2_000_000,
           i < 75 ? 1 : 2);
     }
     for (int i = 0; i < 3; i++) {
-      stats.failed(
+      stats.recordFailure(
           new OperationFailure("NO_LEADER", OperationFailure.Effect.NOT_APPLIED, "503 \"quoted\""));
-      stats.failed(OperationFailure.conflict("the revision is 4"));
+      stats.recordFailure(OperationFailure.conflict("the revision is 4"));
     }
     return RunReport.Row.of("a", "zipfian", 64, result(stats));
   }
@@ -76,7 +76,7 @@ class RunReportTest {
 
   @Test
   void theTableSaysWhatWasMeasuredAndWhatFailed() {
-    assertThat(RunTable.head(RUN))
+    assertThat(RunTable.header(RUN))
         .contains("form at db:1, 100 keys, 128-byte values, closed loop, 1 thread,")
         .contains("p99.99");
     assertThat(RunTable.row(row()))
@@ -91,7 +91,7 @@ class RunReportTest {
 
   @Test
   void everyColumnStandsUnderItsName() {
-    String names = RunTable.head(RUN).lines().toList().get(1);
+    String names = RunTable.header(RUN).lines().toList().get(1);
     String row = RunTable.row(row()).lines().findFirst().orElseThrow();
     assertThat(row).hasSameSizeAs(names);
   }
@@ -104,7 +104,7 @@ class RunReportTest {
 
   @Test
   void anOpenLoopIsNamedWithItsRate() {
-    assertThat(RunTable.head(run("poisson", 5_000, List.of())))
+    assertThat(RunTable.header(run("poisson", 5_000, List.of())))
         .contains("form at db:1 over separate connections")
         .contains("5,000 operations due a second (poisson), 2 threads");
   }
@@ -115,7 +115,7 @@ class RunReportTest {
     ProgressLine line = new ProgressLine(new PrintWriter(text), true);
     line.begin("a 64");
     Stats stats = new Stats();
-    stats.succeeded(LoadOperation.Kind.READ, 9, 1);
+    stats.recordSuccess(LoadOperation.Kind.READ, 9, 1);
     line.accept(new LoadRun.Tick(LoadRun.Phase.WARM_UP, 1_000_000_000L, 1_000, stats));
     line.accept(new LoadRun.Tick(LoadRun.Phase.MEASURE, 1_000_000_000L, 1_000_000, stats));
     assertThat(text.toString())

@@ -44,7 +44,7 @@ record BalancerPath(Balancers balancers, BalancerService service) implements Clu
       RouterEvents events)
       throws ExecutionException, InterruptedException {
     SSLContext tls =
-        credentials == null ? trusting(settings.authorities()) : credentials.sslContext();
+        credentials == null ? trustOnlyContext(settings.authorities()) : credentials.sslContext();
     Balancers balancers =
         new Balancers(settings.addresses(), tls, settings.token(), loop.environment().random());
     BalancerPath path = new BalancerPath(balancers, new BalancerService(balancers, loop, events));
@@ -57,9 +57,9 @@ record BalancerPath(Balancers balancers, BalancerService service) implements Clu
     }
   }
 
-  private static @Nullable SSLContext trusting(@Nullable Path authorities) {
+  private static @Nullable SSLContext trustOnlyContext(@Nullable Path authorities) {
     try {
-      return authorities == null ? null : Pem.trusting(authorities);
+      return authorities == null ? null : Pem.clientContext(authorities);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -76,12 +76,12 @@ record BalancerPath(Balancers balancers, BalancerService service) implements Clu
                   .formatted(settings.timeout().toMillis(), failed.message())
               : failed.message());
     }
-    String found = service.layout().clusterId();
-    if (settings.clusterId() != null && !settings.clusterId().equals(found)) {
+    String actualClusterId = service.layout().clusterId();
+    if (settings.clusterId() != null && !settings.clusterId().equals(actualClusterId)) {
       throw new NotAppliedException(
           Outcome.Reason.UNAVAILABLE,
           "the balancer belongs to cluster '%s', not to '%s'"
-              .formatted(found, settings.clusterId()));
+              .formatted(actualClusterId, settings.clusterId()));
     }
   }
 
@@ -106,7 +106,7 @@ record BalancerPath(Balancers balancers, BalancerService service) implements Clu
   }
 
   @Override
-  public CompletableFuture<Boolean> learnGroups(CallOptions options) {
+  public CompletableFuture<Boolean> refreshGroups(CallOptions options) {
     return service.describe(options).thenApply(Optional::isEmpty);
   }
 

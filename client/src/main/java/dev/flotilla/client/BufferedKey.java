@@ -39,28 +39,28 @@ final class BufferedKey {
 
   /** Returns whether the key must be read before {@link #value} can be called. */
   boolean needsRead() {
-    return !wasRead() && (writes.isEmpty() || !replacesAll(writes.getFirst()));
+    return !wasRead() && (writes.isEmpty() || !isBlindWrite(writes.getFirst()));
   }
 
-  void read(Optional<StoredValue> value) {
+  void recordRead(Optional<StoredValue> value) {
     stored = value;
     unchanged = Conditions.changeRevisionIs(value.map(StoredValue::changeRevision).orElse(0L));
   }
 
   void write(Command write) {
-    if (replacesAll(write)) {
+    if (isBlindWrite(write)) {
       writes.clear();
     }
     writes.add(write);
   }
 
   /** Returns whether the write's result is independent of the key's previous state. */
-  private static boolean replacesAll(Command write) {
+  private static boolean isBlindWrite(Command write) {
     return write.hasDelete() || (write.hasPut() && !write.getPut().getKeepTtl());
   }
 
   /** Returns the operation that validates the read, or an empty list if the key was not read. */
-  List<Command> check() {
+  List<Command> validationOps() {
     return unchanged == null ? List.of() : List.of(KeyMessages.check(key, unchanged));
   }
 
@@ -68,9 +68,9 @@ final class BufferedKey {
    * Returns this key's operations for the commit. The read validation is attached to the first
    * write, which saves an operation.
    */
-  List<Command> commit() {
+  List<Command> commitOps() {
     if (writes.isEmpty()) {
-      return check();
+      return validationOps();
     }
     List<Command> ops = new ArrayList<>(writes);
     if (unchanged != null) {
@@ -90,9 +90,9 @@ final class BufferedKey {
     for (Command write : writes) {
       value =
           switch (write.getOpCase()) {
-            case PUT -> Optional.of(after(write.getPut(), value));
-            case ADD -> Optional.of(after(write.getAdd(), value));
-            case TOUCH -> value.map(old -> old.touched(write.getTouch().getTtlMillis()));
+            case PUT -> Optional.of(apply(write.getPut(), value));
+            case ADD -> Optional.of(apply(write.getAdd(), value));
+            case TOUCH -> value.map(old -> old.withTtl(write.getTouch().getTtlMillis()));
             case DELETE -> Optional.empty();
             default -> throw new IllegalStateException("not a write: " + write.getOpCase());
           };
@@ -100,38 +100,40 @@ final class BufferedKey {
     return value;
   }
 
-  private static StoredValue after(Put put, Optional<StoredValue> before) {
-    return unwritten(put.getValue(), before.filter(old -> put.getKeepTtl()), put.getTtlMillis());
+  private static StoredValue apply(Put put, Optional<StoredValue> before) {
+    return uncommittedValue(
+        put.getValue(), before.filter(old -> put.getKeepTtl()), put.getTtlMillis());
   }
 
-  private StoredValue after(Add add, Optional<StoredValue> before) {
+  private StoredValue apply(Add add, Optional<StoredValue> before) {
     long counter =
         before
             .map(StoredValue::asCounter)
             .orElse(OptionalLong.of(0))
             .orElseThrow(() ->
-                refused(Outcome.Reason.INVALID, "the key's value is not a decimal 64-bit integer"));
+                addFailure(
+                    Outcome.Reason.INVALID, "the key's value is not a decimal 64-bit integer"));
     long sum =
         DecimalCounter.sum(counter, add)
             .orElseThrow(
-                () -> refused(Outcome.Reason.CONDITION, "the sum would be outside 64 bits"));
-    return unwritten(DecimalCounter.toBytes(sum), before, add.getTtlMillis());
+                () -> addFailure(Outcome.Reason.CONDITION, "the sum would be outside 64 bits"));
+    return uncommittedValue(DecimalCounter.toBytes(sum), before, add.getTtlMillis());
   }
 
-  private NotAppliedException refused(Outcome.Reason reason, String why) {
-    return new NotAppliedException(reason, "add '" + Refusals.printable(key) + "': " + why);
+  private NotAppliedException addFailure(Outcome.Reason reason, String message) {
+    return new NotAppliedException(reason, "add '" + Refusals.printable(key) + "': " + message);
   }
 
   /**
    * Returns a value that has not been committed, and so has no revision.
    *
-   * @param expiring the previous value, if its expiry is to be kept
+   * @param keepExpiryOf the previous value, if its expiry is to be kept
    * @param ttlMillis the TTL to use otherwise, or 0 for no expiry
    */
-  private static StoredValue unwritten(
-      ByteString bytes, Optional<StoredValue> expiring, long ttlMillis) {
+  private static StoredValue uncommittedValue(
+      ByteString bytes, Optional<StoredValue> keepExpiryOf, long ttlMillis) {
     long millisLeft =
-        expiring
+        keepExpiryOf
             .map(old -> old.timeToLive().map(Duration::toMillis).orElse(-1L))
             .orElse(ttlMillis == 0 ? -1 : ttlMillis);
     return new StoredValue(bytes, 0, StoredValue.UNKNOWN, millisLeft);

@@ -77,17 +77,17 @@ final class ClientMeters implements RouterEvents {
   }
 
   @Override
-  public void finished(Op op, GroupAnswer answer, long durationNanos) {
-    record(op, answer, durationNanos);
+  public void finished(Op op, GroupAnswer response, long durationNanos) {
+    record(op, response, durationNanos);
   }
 
   @Override
-  public void refused(Op op, KvAnswer.Failed answer) {
-    record(op, answer, 0);
+  public void refused(Op op, KvAnswer.Failed response) {
+    record(op, response, 0);
   }
 
-  private void record(Op op, GroupAnswer answer, long durationNanos) {
-    Timer timer = requests.getOrDefault(op, Map.of()).get(answer.outcome());
+  private void record(Op op, GroupAnswer response, long durationNanos) {
+    Timer timer = requests.getOrDefault(op, Map.of()).get(response.outcome());
     if (timer != null) {
       timer.record(durationNanos, TimeUnit.NANOSECONDS);
     }

@@ -60,7 +60,7 @@ final class ClientRuntime implements AutoCloseable {
   private final Set<Pending> pending = ConcurrentHashMap.newKeySet();
 
   final ClusterPath path;
-  final OpenLeases leases = new OpenLeases(this::isOwnThread);
+  final OpenLeases leases = new OpenLeases(this::isClientThread);
 
   private volatile boolean closed;
 
@@ -85,9 +85,9 @@ final class ClientRuntime implements AutoCloseable {
     this.timer = new ThreadTimer("flotilla-client-timer");
     TaskLoop loop =
         new TaskLoop(
-            this::onLoop, new RouterEnvironment(System::nanoTime, timer, new SecureRandom()));
+            this::runOnLoop, new RouterEnvironment(System::nanoTime, timer, new SecureRandom()));
     RouterEvents events =
-        isPresent("io.micrometer.core.instrument.Metrics")
+        isClassPresent("io.micrometer.core.instrument.Metrics")
             ? ClientMeters.global()
             : RouterEvents.NONE;
     try {
@@ -111,7 +111,7 @@ final class ClientRuntime implements AutoCloseable {
   }
 
   /** Runs a task on the network's only event loop, so tasks never run concurrently. */
-  private void onLoop(Runnable task) {
+  private void runOnLoop(Runnable task) {
     try {
       network.nextLoop().execute(task);
     } catch (RejectedExecutionException e) {
@@ -121,7 +121,7 @@ final class ClientRuntime implements AutoCloseable {
     }
   }
 
-  private static boolean isPresent(String className) {
+  private static boolean isClassPresent(String className) {
     try {
       Class<?> type = Class.forName(className, false, ClientRuntime.class.getClassLoader());
       // The library may be on the class path while the client is on the module path.
@@ -154,9 +154,9 @@ final class ClientRuntime implements AutoCloseable {
   }
 
   private CompletableFuture<KvAnswer> execute(
-      KvRequest request, CallOptions plain, RequestTracer by) {
-    TracedCall traced = TracedCall.begin(by, request.op().text(), request.command());
-    CallOptions options = TracedCall.options(traced, plain);
+      KvRequest request, CallOptions untraced, RequestTracer requestTracer) {
+    TracedCall traced = TracedCall.begin(requestTracer, request.op().text(), request.command());
+    CallOptions options = TracedCall.options(traced, untraced);
     CompletableFuture<KvAnswer> answer =
         switch (request) {
           case KvRequest.Scan scan -> path.page(scan, options);
@@ -166,7 +166,7 @@ final class ClientRuntime implements AutoCloseable {
     if (traced != null) {
       traced.endAfter(List.of(answer));
     }
-    return untilClosed(request.command(), answer, answer::complete);
+    return failOnClose(request.command(), answer, answer::complete);
   }
 
   /** Starts requests together, so that their writes can share commands. */
@@ -184,7 +184,7 @@ final class ClientRuntime implements AutoCloseable {
       traced.endAfter(written);
     }
     var unused =
-        untilClosed(
+        failOnClose(
             true,
             CompletableFuture.allOf(written.toArray(CompletableFuture[]::new)),
             closing -> written.forEach(answer -> answer.complete(closing)));
@@ -194,7 +194,7 @@ final class ClientRuntime implements AutoCloseable {
       answers.add(
           request.command() && next.hasNext()
               ? next.next()
-              : execute(request, options.numbered(answers.size())));
+              : execute(request, options.withSeqOffset(answers.size())));
     }
     return answers;
   }
@@ -208,14 +208,14 @@ final class ClientRuntime implements AutoCloseable {
     if (traced != null) {
       traced.endAfter(List.of(answer));
     }
-    return untilClosed(command, answer, answer::complete);
+    return failOnClose(command, answer, answer::complete);
   }
 
   /**
    * Returns {@code answer}, and calls {@code abandon} if the client closes before the future
    * completes.
    */
-  private <A> CompletableFuture<A> untilClosed(
+  private <A> CompletableFuture<A> failOnClose(
       boolean command, CompletableFuture<A> answer, Consumer<KvAnswer.Failed> abandon) {
     if (!answer.isDone()) {
       Pending waiting = new Pending(command, abandon);
@@ -229,8 +229,8 @@ final class ClientRuntime implements AutoCloseable {
   }
 
   /** Completes the future when the client closes, unless the future is already done. */
-  void endWithClient(CompletableFuture<Void> end) {
-    untilClosed(false, end, closing -> end.complete(null));
+  void completeOnClose(CompletableFuture<Void> end) {
+    failOnClose(false, end, closing -> end.complete(null));
   }
 
   boolean isClosed() {
@@ -259,10 +259,12 @@ final class ClientRuntime implements AutoCloseable {
   /** Returns the names of the groups that store user data and do not respond to a probe in time. */
   List<String> unavailableGroups(CallOptions options) {
     checkMayBlock();
-    CompletableFuture<Boolean> learned = path.learnGroups(options);
+    CompletableFuture<Boolean> refreshed = path.refreshGroups(options);
     boolean reached =
         await(
-            untilClosed(false, learned, closing -> learned.complete(false)), options, why -> false);
+            failOnClose(false, refreshed, closing -> refreshed.complete(false)),
+            options,
+            why -> false);
     Map<String, CompletableFuture<Boolean>> failed = new TreeMap<>();
     for (GroupView group : path.keys().groups()) {
       // No request needs a group that is still bootstrapping, or has given all its slots away.
@@ -288,8 +290,8 @@ final class ClientRuntime implements AutoCloseable {
     checkMayBlock();
     CompletableFuture<Outcome<WatchPosition>> position = path.position(keys, options);
     var unused =
-        untilClosed(false, position, closing -> position.complete(ClusterPath.noPosition()));
-    position.complete(await(position, options, why -> ClusterPath.noPosition()));
+        failOnClose(false, position, closing -> position.complete(ClusterPath.positionTimedOut()));
+    position.complete(await(position, options, why -> ClusterPath.positionTimedOut()));
     return position.join().orElseThrow();
   }
 
@@ -302,21 +304,21 @@ final class ClientRuntime implements AutoCloseable {
     RangeDelete deletes = new RangeDelete(path.keys(), path, System::nanoTime, timer);
     Progress start = Progress.start(keys);
     Progress progress = beginDeletion(keys, options).map(start::failed).orElse(start);
-    while (!progress.isOver()) {
+    while (!progress.isDone()) {
       Progress before = progress;
       progress =
           awaitSteps(
               () -> {
                 CompletableFuture<Progress> step =
                     deletes.next(before, new CallOptions(options.timeoutNanos(), null));
-                return untilClosed(true, step, closing -> step.complete(before.failed(closing)));
+                return failOnClose(true, step, closing -> step.complete(before.failed(closing)));
               },
               message ->
                   before.failed(
                       KvAnswer.Failed.unanswered(0, 0, FailureCode.TIMEOUT, true, message)));
     }
     if (progress.failure() != null) {
-      throw KeyspaceCalls.unanswered(progress.failure());
+      throw KeyspaceCalls.toException(progress.failure());
     }
     return progress.deleted();
   }
@@ -325,7 +327,7 @@ final class ClientRuntime implements AutoCloseable {
     checkMayBlock();
     CompletableFuture<Optional<KvAnswer.Failed>> refusal = path.beginDeletion(keys, options);
     return await(
-        untilClosed(false, refusal, closing -> refusal.complete(Optional.of(closing))),
+        failOnClose(false, refusal, closing -> refusal.complete(Optional.of(closing))),
         options,
         message ->
             Optional.of(KvAnswer.Failed.unanswered(0, 0, FailureCode.TIMEOUT, false, message)));
@@ -338,9 +340,9 @@ final class ClientRuntime implements AutoCloseable {
           Outcome.Reason.INVALID,
           "each run of transact may write something else, so it takes no identity; Request.txn does");
     }
-    RequestTracer ofCaller = tracer.inCurrentTrace(); // the function may run on another thread
+    RequestTracer callerTracer = tracer.inCurrentTrace(); // the function may run on another thread
     return new TransactionLoop(
-        request -> await(request, options, ofCaller),
+        request -> await(request, options, callerTracer),
         options.timeoutNanos(),
         System::nanoTime,
         TimeUnit.NANOSECONDS::sleep,
@@ -348,14 +350,14 @@ final class ClientRuntime implements AutoCloseable {
         transactionRuns);
   }
 
-  private KvAnswer await(KvRequest request, CallOptions options, RequestTracer by) {
+  private KvAnswer await(KvRequest request, CallOptions options, RequestTracer requestTracer) {
     checkMayBlock();
     // An interrupted thread would send its commit, and could not wait for the outcome.
     if (Thread.currentThread().isInterrupted()) {
       return KvAnswer.Failed.unanswered(0, 0, FailureCode.UNAVAILABLE, false, "interrupted");
     }
     return await(
-        execute(request, options, by),
+        execute(request, options, requestTracer),
         options,
         message ->
             KvAnswer.Failed.unanswered(0, 0, FailureCode.TIMEOUT, request.command(), message));
@@ -372,7 +374,7 @@ final class ClientRuntime implements AutoCloseable {
    * @throws IllegalStateException on the client's own threads, where waiting would deadlock
    */
   void checkMayBlock() {
-    if (isOwnThread()) {
+    if (isClientThread()) {
       throw new IllegalStateException(
           "a blocking call where a future of this client completes; use thenApplyAsync or submit");
     }
@@ -400,28 +402,28 @@ final class ClientRuntime implements AutoCloseable {
   }
 
   /** Runs and awaits several requests in a row, each of which ends by its own deadline. */
-  <T> T awaitSteps(Supplier<CompletableFuture<T>> steps, Function<String, T> unanswered) {
+  <T> T awaitSteps(Supplier<CompletableFuture<T>> steps, Function<String, T> onNoResponse) {
     checkMayBlock();
     return await(
         steps.get(),
         new CallOptions(FlotillaClientBuilder.MAX_TIMEOUT.toNanos(), null),
-        unanswered);
+        onNoResponse);
   }
 
   private <T> T await(
-      CompletableFuture<T> answer, CallOptions options, Function<String, T> unanswered) {
+      CompletableFuture<T> answer, CallOptions options, Function<String, T> onNoResponse) {
     try {
       return answer.get(options.timeoutNanos() + GRACE_NANOS, TimeUnit.NANOSECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      return unanswered.apply("interrupted while waiting for the answer");
+      return onNoResponse.apply("interrupted while waiting for the answer");
     } catch (TimeoutException | ExecutionException e) {
       // The router always answers by the deadline, so only a bug leads here.
-      return unanswered.apply("no answer came: " + e);
+      return onNoResponse.apply("no answer came: " + e);
     }
   }
 
-  private boolean isOwnThread() {
+  private boolean isClientThread() {
     return network.currentLoop().inEventLoop() || timer.isCurrentThread();
   }
 

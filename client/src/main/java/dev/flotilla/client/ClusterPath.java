@@ -31,7 +31,7 @@ interface ClusterPath extends PagedScan, AutoCloseable {
   CompletableFuture<KvAnswer> read(KvRequest.Read get, CallOptions options);
 
   /** Refreshes the list of groups in {@link #keys}, and completes with whether that succeeded. */
-  CompletableFuture<Boolean> learnGroups(CallOptions options);
+  CompletableFuture<Boolean> refreshGroups(CallOptions options);
 
   /**
    * Queries the position (one log index per group) of a watch that starts now. The caller may
@@ -40,7 +40,7 @@ interface ClusterPath extends PagedScan, AutoCloseable {
   CompletableFuture<Outcome<WatchPosition>> position(KeyInterval range, CallOptions options);
 
   /** Returns the outcome of a {@link #position} query that has timed out. */
-  static Outcome<WatchPosition> noPosition() {
+  static Outcome<WatchPosition> positionTimedOut() {
     return new Outcome.NotApplied<>(
         Outcome.Reason.UNAVAILABLE, "not all groups gave their position in time");
   }

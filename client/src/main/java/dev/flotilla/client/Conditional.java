@@ -20,29 +20,29 @@ public final class Conditional<T> extends Request<T> {
    */
   private final @Nullable Command wrapped;
 
-  Conditional(KvRequest operation, Function<KvAnswer, T> reader) {
-    this(operation, reader, null);
+  Conditional(KvRequest operation, Function<KvAnswer, T> decoder) {
+    this(operation, decoder, null);
   }
 
   private Conditional(
-      KvRequest operation, Function<KvAnswer, T> reader, @Nullable Command wrapped) {
-    super(operation, reader);
+      KvRequest operation, Function<KvAnswer, T> decoder, @Nullable Command wrapped) {
+    super(operation, decoder);
     this.wrapped = wrapped;
   }
 
   /**
    * Creates a request for one conditional operation.
    *
-   * @param reader converts the operation's response to the result
+   * @param decoder converts the operation's response to the result
    */
-  static <T> Conditional<T> of(Command op, Function<KvAnswer, T> reader) {
-    if (!CommandOperation.of(op).onlyReads()) {
-      return new Conditional<>(new KvRequest.Write(op), reader);
+  static <T> Conditional<T> of(Command op, Function<KvAnswer, T> decoder) {
+    if (!CommandOperation.of(op).isReadOnly()) {
+      return new Conditional<>(new KvRequest.Write(op), decoder);
     }
     return new Conditional<>(
         new KvRequest.Txn(List.of(op)),
         answer ->
-            reader.apply(answer instanceof KvAnswer.Committed all ? all.answer(0, op) : answer),
+            decoder.apply(answer instanceof KvAnswer.Committed all ? all.answer(0, op) : answer),
         op);
   }
 

@@ -32,9 +32,12 @@ record ConnectionSettings(
    * because the client has no credentials that a node accepts.
    */
   boolean usesBalancers(@Nullable Credentials credentials) {
-    List<CertificateIdentity> own = credentials == null ? List.of() : credentials.identities();
-    boolean user =
-        !own.isEmpty() && own.stream().allMatch(one -> one.role() == CertificateIdentity.Role.USER);
-    return throughBalancers || token != null || authorities != null || user;
+    List<CertificateIdentity> identities =
+        credentials == null ? List.of() : credentials.identities();
+    boolean isUserCertificate =
+        !identities.isEmpty()
+            && identities.stream()
+                .allMatch(identity -> identity.role() == CertificateIdentity.Role.USER);
+    return throughBalancers || token != null || authorities != null || isUserCertificate;
   }
 }

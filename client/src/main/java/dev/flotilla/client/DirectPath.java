@@ -52,7 +52,7 @@ final class DirectPath implements ClusterPath {
 
   private final GrpcConnections connections;
   private final Router router;
-  private final MergingScan walk;
+  private final MergingScan mergingScan;
   private final ValueReader values;
   private final KeyWatches watches;
   private final DeletionReporter deletions;
@@ -75,13 +75,12 @@ final class DirectPath implements ClusterPath {
             RouterOptions.defaults().withDefaultTimeout(FlotillaClientBuilder.MAX_TIMEOUT),
             events,
             Coordinator::new);
-    this.walk = new MergingScan(router, System::nanoTime, environment.timer());
+    this.mergingScan = new MergingScan(router, System::nanoTime, environment.timer());
     this.values = new ValueReader(router, System::nanoTime);
     this.watches =
         new KeyWatches(router, router, new DirectFeeds(router, loop, WATCH_CALL), loop, WATCH_CALL);
     this.deletions = new DeletionReporter(network, () -> router.layout().memberAddresses());
-    Rediscovery.attach(
-        router, () -> discoverAgain(sources.get(), environment), environment.timer());
+    Rediscovery.attach(router, () -> rediscover(sources.get(), environment), environment.timer());
     router.warmUp();
     this.follower = MetaLayout.follow(router, environment);
   }
@@ -113,9 +112,9 @@ final class DirectPath implements ClusterPath {
    * Repeats the discovery and then closes the sources, so that no HTTP client and its threads stay
    * alive between discoveries.
    */
-  private CompletableFuture<Layout> discoverAgain(
+  private CompletableFuture<Layout> rediscover(
       LayoutSources sources, RouterEnvironment environment) {
-    return Discovery.askOnce(
+    return Discovery.findOnce(
             sources.all(), router.layout().clusterId(), environment, router.distanceNanos())
         .whenComplete((layout, failure) -> sources.close());
   }
@@ -137,18 +136,18 @@ final class DirectPath implements ClusterPath {
 
   @Override
   public CompletableFuture<KvAnswer> page(KvRequest.Scan scan, CallOptions options) {
-    return walk.page(scan, options);
+    return mergingScan.page(scan, options);
   }
 
   @Override
-  public CompletableFuture<Boolean> learnGroups(CallOptions options) {
+  public CompletableFuture<Boolean> refreshGroups(CallOptions options) {
     return CompletableFuture.completedFuture(true); // the router tracks group changes
   }
 
   @Override
   public CompletableFuture<Outcome<WatchPosition>> position(
       KeyInterval range, CallOptions options) {
-    EpochRound<MvccAnswer> round = watches.askAllGroups(options, /* patient= */ false);
+    EpochRound<MvccAnswer> round = watches.queryPositions(options, /* retryFailures= */ false);
     CompletableFuture<Outcome<WatchPosition>> position =
         round.result().thenApply(DirectPath::position);
     var unused = position.thenRun(round::stop);
@@ -160,7 +159,7 @@ final class DirectPath implements ClusterPath {
       return new Outcome.NotApplied<>(Outcome.Reason.UNAVAILABLE, failed.message());
     }
     return result.answers().size() < result.layout().kvGroups().size()
-        ? ClusterPath.noPosition()
+        ? ClusterPath.positionTimedOut()
         : new Outcome.Applied<>(KeyWatches.positionOf(result));
   }
 

@@ -47,21 +47,21 @@ public final class FlotillaClient implements AutoCloseable {
 
   static {
     RawClient.register(client ->
-        new RuntimeRawClient(((FlotillaClient) client).cluster, ((FlotillaClient) client).options));
+        new RuntimeRawClient(((FlotillaClient) client).runtime, ((FlotillaClient) client).options));
   }
 
-  private final ClientRuntime cluster;
+  private final ClientRuntime runtime;
   private final CallOptions options;
 
   /**
    * Whether {@link #close} closes the connections. False for clients that share those of another.
    */
-  private final boolean owner;
+  private final boolean ownsRuntime;
 
-  FlotillaClient(ClientRuntime cluster, CallOptions options, boolean owner) {
-    this.cluster = cluster;
+  FlotillaClient(ClientRuntime runtime, CallOptions options, boolean ownsRuntime) {
+    this.runtime = runtime;
     this.options = options;
-    this.owner = owner;
+    this.ownsRuntime = ownsRuntime;
   }
 
   /**
@@ -103,7 +103,9 @@ public final class FlotillaClient implements AutoCloseable {
    */
   public FlotillaClient withTimeout(Duration timeout) {
     return new FlotillaClient(
-        cluster, new CallOptions(FlotillaClientBuilder.nanos(timeout), options.identity()), false);
+        runtime,
+        new CallOptions(FlotillaClientBuilder.checkedNanos(timeout), options.identity()),
+        false);
   }
 
   /**
@@ -128,7 +130,7 @@ public final class FlotillaClient implements AutoCloseable {
           "a caller's name has 1 to " + MAX_NAME_CHARS + " characters and no line break");
     }
     return new FlotillaClient(
-        cluster, new CallOptions(options.timeoutNanos(), CallerIdentity.of(name, seq, 0)), false);
+        runtime, new CallOptions(options.timeoutNanos(), CallerIdentity.of(name, seq, 0)), false);
   }
 
   /**
@@ -191,7 +193,7 @@ public final class FlotillaClient implements AutoCloseable {
     if (prefix.isEmpty()) {
       throw new IllegalArgumentException("the prefix is empty; deleteAll() deletes every key");
     }
-    return cluster.delete(KeyInterval.ofPrefix(Utf8.of(prefix)), options);
+    return runtime.delete(KeyInterval.ofPrefix(Utf8.of(prefix)), options);
   }
 
   /**
@@ -203,7 +205,7 @@ public final class FlotillaClient implements AutoCloseable {
    * }
    */
   public long deleteAll() {
-    return cluster.delete(KeyInterval.ofPrefix(Utf8.of("")), options);
+    return runtime.delete(KeyInterval.ofPrefix(Utf8.of("")), options);
   }
 
   /**
@@ -322,7 +324,7 @@ public final class FlotillaClient implements AutoCloseable {
   public ShardedWatch watch(String prefix) {
     KeyInterval keys = KeyInterval.ofPrefix(Utf8.of(prefix));
     return watch(
-        prefix, cluster.currentPosition(keys, new CallOptions(options.timeoutNanos(), null)));
+        prefix, runtime.currentPosition(keys, new CallOptions(options.timeoutNanos(), null)));
   }
 
   /**
@@ -345,7 +347,7 @@ public final class FlotillaClient implements AutoCloseable {
   }
 
   private ShardedWatch watch(String prefix, WatchPosition from) {
-    return new ShardedWatch(cluster, KeyInterval.ofPrefix(Utf8.of(prefix)), from);
+    return new ShardedWatch(runtime, KeyInterval.ofPrefix(Utf8.of(prefix)), from);
   }
 
   /**
@@ -382,8 +384,8 @@ public final class FlotillaClient implements AutoCloseable {
   }
 
   private <T> Outcome<T> await(Request<T> request) {
-    cluster.checkMayBlock();
-    return cluster.await(request, submit(request), options);
+    runtime.checkMayBlock();
+    return runtime.await(request, submit(request), options);
   }
 
   /**
@@ -398,21 +400,22 @@ public final class FlotillaClient implements AutoCloseable {
    *     use consecutive sequence numbers, starting with the given one.
    */
   public <T> List<Outcome<T>> executeAll(List<? extends Request<T>> requests) {
-    cluster.checkMayBlock();
+    runtime.checkMayBlock();
     List<CompletableFuture<Outcome<T>>> submitted = new ArrayList<>(requests.size());
     List<Outcome<T>> outcomes = new ArrayList<>(requests.size());
     while (submitted.size() < requests.size()) {
       int from = submitted.size();
-      List<? extends Request<T>> part =
+      List<? extends Request<T>> chunk =
           requests.subList(from, Math.min(requests.size(), from + MAX_IN_FLIGHT / 2));
-      while (from + part.size() - outcomes.size() > MAX_IN_FLIGHT) {
+      while (from + chunk.size() - outcomes.size() > MAX_IN_FLIGHT) {
         awaitNext(requests, submitted, outcomes);
       }
       Iterator<CompletableFuture<KvAnswer>> answers =
-          cluster
-              .executeAll(part.stream().map(Request::operation).toList(), options.numbered(from))
+          runtime
+              .executeAll(
+                  chunk.stream().map(Request::operation).toList(), options.withSeqOffset(from))
               .iterator();
-      for (Request<T> request : part) {
+      for (Request<T> request : chunk) {
         submitted.add(answers.next().thenApply(request::outcome));
       }
     }
@@ -427,7 +430,7 @@ public final class FlotillaClient implements AutoCloseable {
       List<CompletableFuture<Outcome<T>>> submitted,
       List<Outcome<T>> outcomes) {
     int next = outcomes.size();
-    outcomes.add(cluster.await(requests.get(next), submitted.get(next), options));
+    outcomes.add(runtime.await(requests.get(next), submitted.get(next), options));
   }
 
   /**
@@ -444,7 +447,7 @@ public final class FlotillaClient implements AutoCloseable {
    * }
    */
   public <T> CompletableFuture<Outcome<T>> submit(Request<T> request) {
-    return cluster.execute(request.operation(), options).thenApply(request::outcome);
+    return runtime.execute(request.operation(), options).thenApply(request::outcome);
   }
 
   /**
@@ -472,8 +475,8 @@ public final class FlotillaClient implements AutoCloseable {
    * @throws IllegalStateException when called from the function of another transaction
    */
   public <T extends @Nullable Object> T transact(Function<Transaction, T> function) {
-    cluster.checkMayBlock();
-    return cluster.transactions(options).run(function);
+    runtime.checkMayBlock();
+    return runtime.transactions(options).run(function);
   }
 
   /**
@@ -491,7 +494,7 @@ public final class FlotillaClient implements AutoCloseable {
    */
   public <T extends @Nullable Object> CompletableFuture<Outcome<T>> transactAsync(
       Function<Transaction, T> function) {
-    return cluster.transactions(options).start(function, cluster::checkMayBlock);
+    return runtime.transactions(options).start(function, runtime::checkMayBlock);
   }
 
   /**
@@ -505,7 +508,7 @@ public final class FlotillaClient implements AutoCloseable {
    * @throws NotAppliedException with the reason {@code INVALID} when the cluster has none
    */
   public Keyspace keyspace() {
-    return keyspaceOf(cluster.keyspace(null));
+    return keyspaceOf(runtime.keyspace(null));
   }
 
   /**
@@ -518,12 +521,12 @@ public final class FlotillaClient implements AutoCloseable {
    * @throws NotAppliedException with the reason {@code INVALID} when there is no such keyspace
    */
   public Keyspace keyspace(String group) {
-    return keyspaceOf(cluster.keyspace(group));
+    return keyspaceOf(runtime.keyspace(group));
   }
 
   private Keyspace keyspaceOf(int group) {
     return new Keyspace(
-        new KeyspaceCalls(cluster, new CallOptions(options.timeoutNanos(), null), group));
+        new KeyspaceCalls(runtime, new CallOptions(options.timeoutNanos(), null), group));
   }
 
   /**
@@ -537,7 +540,7 @@ public final class FlotillaClient implements AutoCloseable {
    * @return names of the groups that did not answer in time
    */
   public List<String> unavailableGroups() {
-    return cluster.unavailableGroups(new CallOptions(options.timeoutNanos(), null));
+    return runtime.unavailableGroups(new CallOptions(options.timeoutNanos(), null));
   }
 
   /**
@@ -550,8 +553,8 @@ public final class FlotillaClient implements AutoCloseable {
    */
   @Override
   public void close() {
-    if (owner) {
-      cluster.close();
+    if (ownsRuntime) {
+      runtime.close();
     }
   }
 }

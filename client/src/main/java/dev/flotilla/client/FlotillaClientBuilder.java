@@ -24,7 +24,7 @@ public final class FlotillaClientBuilder {
   private Duration connectTimeout = Duration.ofSeconds(10);
   private @Nullable String clusterId;
   private @Nullable CertificateFiles files;
-  private @Nullable Path trusted;
+  private @Nullable Path trustedAuthorities;
   private @Nullable Supplier<String> token;
   private boolean throughBalancers;
   private RequestTracer tracer = TracedCall.NONE;
@@ -48,7 +48,7 @@ public final class FlotillaClientBuilder {
    * @param newTimeout up to 10 minutes
    */
   public FlotillaClientBuilder timeout(Duration newTimeout) {
-    nanos(newTimeout);
+    checkedNanos(newTimeout);
     timeout = newTimeout;
     return this;
   }
@@ -64,7 +64,7 @@ public final class FlotillaClientBuilder {
    * @param newTimeout up to 10 minutes
    */
   public FlotillaClientBuilder connectTimeout(Duration newTimeout) {
-    nanos(newTimeout);
+    checkedNanos(newTimeout);
     connectTimeout = newTimeout;
     return this;
   }
@@ -103,7 +103,7 @@ public final class FlotillaClientBuilder {
   public FlotillaClientBuilder tls(Path authorities, Path certificate, Path key) {
     files =
         new CertificateFiles(authorities, certificate, key, authorities.resolveSibling("ca.crl"));
-    trusted = null;
+    trustedAuthorities = null;
     return this;
   }
 
@@ -124,7 +124,7 @@ public final class FlotillaClientBuilder {
    */
   public FlotillaClientBuilder tls(Path authorities) {
     files = null;
-    trusted = authorities;
+    trustedAuthorities = authorities;
     return this;
   }
 
@@ -211,9 +211,15 @@ public final class FlotillaClientBuilder {
     return new FlotillaClient(
         new ClientRuntime(
             new ConnectionSettings(
-                addresses, clusterId, connectTimeout, files, trusted, token, throughBalancers),
+                addresses,
+                clusterId,
+                connectTimeout,
+                files,
+                trustedAuthorities,
+                token,
+                throughBalancers),
             tracer),
-        new CallOptions(nanos(timeout), null),
+        new CallOptions(checkedNanos(timeout), null),
         true);
   }
 
@@ -222,7 +228,7 @@ public final class FlotillaClientBuilder {
    *
    * @throws IllegalArgumentException when the timeout is not positive or more than 10 minutes
    */
-  static long nanos(Duration timeout) {
+  static long checkedNanos(Duration timeout) {
     if (!timeout.isPositive() || timeout.compareTo(MAX_TIMEOUT) > 0) {
       throw new IllegalArgumentException(
           "a timeout must be positive and at most " + MAX_TIMEOUT + ": " + timeout);

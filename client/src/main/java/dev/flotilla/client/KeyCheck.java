@@ -64,6 +64,6 @@ public final class KeyCheck {
 
   private Conditional<Long> with(Condition condition) {
     return Conditional.of(
-        KeyMessages.check(key, condition), answer -> KeyResults.written(answer).revision());
+        KeyMessages.check(key, condition), answer -> KeyResults.toWriteResult(answer).revision());
   }
 }

@@ -33,7 +33,7 @@ final class KeyResults {
         : Outcome.Reason.CONDITION;
   }
 
-  static Optional<StoredValue> found(KvAnswer answer) {
+  static Optional<StoredValue> toValue(KvAnswer answer) {
     return answer instanceof KvAnswer.Found found
         ? Optional.of(new StoredValue(found))
         : Optional.empty();
@@ -44,24 +44,24 @@ final class KeyResults {
    *
    * @param ttlMillis the value's time to live, or -1 if there is none
    */
-  static Optional<StoredValue> returned(KvAnswer answer, long ttlMillis) {
+  static Optional<StoredValue> toReturnedValue(KvAnswer answer, long ttlMillis) {
     return answer instanceof KvAnswer.Returned returned
         ? Optional.of(
             new StoredValue(returned.value(), returned.revision(), StoredValue.UNKNOWN, ttlMillis))
         : Optional.empty();
   }
 
-  static WriteResult written(KvAnswer answer) {
+  static WriteResult toWriteResult(KvAnswer answer) {
     KvAnswer.Written written = (KvAnswer.Written) answer;
     return new WriteResult(written.revision(), written.existed());
   }
 
-  static AddResult added(KvAnswer answer) {
+  static AddResult toAddResult(KvAnswer answer) {
     KvAnswer.Written added = (KvAnswer.Written) answer;
     return new AddResult(added.result().getNumber(), added.revision(), added.existed());
   }
 
-  static KeyPage page(KvAnswer answer) {
+  static KeyPage toPage(KvAnswer answer) {
     KvAnswer.Keys keys = (KvAnswer.Keys) answer;
     return new KeyPage(
         keys.keys().stream().map(StoredKey::new).toList(),

@@ -29,7 +29,7 @@ public final class Keyspace {
   /**
    * The TTL of the lease behind a lock or election. A process that pauses longer loses its locks.
    */
-  private static final Duration CLAIM_TTL = Duration.ofSeconds(10);
+  private static final Duration LOCK_TTL = Duration.ofSeconds(10);
 
   private static final Duration FOREVER = Duration.ofDays(36_500);
 
@@ -39,7 +39,7 @@ public final class Keyspace {
     this.calls = calls;
   }
 
-  private static RangeRequest.Builder prefixed(String prefix) {
+  private static RangeRequest.Builder prefixRange(String prefix) {
     ByteString bytes = Utf8.of(prefix);
     return RangeRequest.newBuilder()
         .setKey(KeyInterval.firstOf(bytes))
@@ -66,7 +66,7 @@ public final class Keyspace {
    * }
    */
   public List<KeyspaceEntry> list(String prefix) {
-    return entries(prefixed(prefix).build());
+    return entries(prefixRange(prefix).build());
   }
 
   private List<KeyspaceEntry> entries(RangeRequest range) {
@@ -175,7 +175,8 @@ public final class Keyspace {
    * @return empty when the lock was not acquired in time
    */
   public Optional<Lock> lock(String name, Duration timeout) {
-    return Claim.await(calls, Utf8.of(name), ByteString.EMPTY, CLAIM_TTL, timeout).map(Lock::new);
+    return LockQueueEntry.await(calls, Utf8.of(name), ByteString.EMPTY, LOCK_TTL, timeout)
+        .map(Lock::new);
   }
 
   /**
@@ -188,7 +189,7 @@ public final class Keyspace {
    * @param value published to other clients by {@link #leader}
    */
   public Leadership elect(String name, String value) {
-    return Claim.await(calls, Utf8.of(name), Utf8.of(value), CLAIM_TTL, FOREVER)
+    return LockQueueEntry.await(calls, Utf8.of(name), Utf8.of(value), LOCK_TTL, FOREVER)
         .map(Leadership::new)
         .orElseThrow();
   }

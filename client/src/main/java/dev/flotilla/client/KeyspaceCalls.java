@@ -35,22 +35,22 @@ final class KeyspaceCalls {
 
   private static final String LEASE_ENDED = "the lease has ended";
 
-  private final ClientRuntime cluster;
+  private final ClientRuntime runtime;
   private final CallOptions options;
   private final int group;
 
-  KeyspaceCalls(ClientRuntime cluster, CallOptions options, int group) {
-    this.cluster = cluster;
+  KeyspaceCalls(ClientRuntime runtime, CallOptions options, int group) {
+    this.runtime = runtime;
     this.options = options;
     this.group = group;
   }
 
   void after(long delayNanos, Runnable task) {
-    cluster.after(delayNanos, task);
+    runtime.after(delayNanos, task);
   }
 
   OpenLeases leases() {
-    return cluster.leases;
+    return runtime.leases;
   }
 
   static boolean isLeaseEnded(FlotillaException failure) {
@@ -58,8 +58,8 @@ final class KeyspaceCalls {
   }
 
   /** Completes the future when the client closes, unless the future is already done. */
-  void endWithClient(CompletableFuture<Void> end) {
-    cluster.endWithClient(end);
+  void completeOnClose(CompletableFuture<Void> end) {
+    runtime.completeOnClose(end);
   }
 
   /**
@@ -77,16 +77,16 @@ final class KeyspaceCalls {
   }
 
   private boolean isStopped() {
-    return cluster.isClosed() || Thread.currentThread().isInterrupted();
+    return runtime.isClosed() || Thread.currentThread().isInterrupted();
   }
 
   CompletableFuture<MvccAnswer> submit(Command.Builder command) {
-    return cluster.execute(new MvccRequest.Execute(group, command.build()), options);
+    return runtime.execute(new MvccRequest.Execute(group, command.build()), options);
   }
 
   /** Sends a linearizable query whose response is small. */
   CompletableFuture<MvccAnswer> submit(Query query) {
-    return cluster.execute(
+    return runtime.execute(
         new MvccRequest.Read(group, query, Consistency.LINEARIZABLE, 0, false), options);
   }
 
@@ -97,11 +97,11 @@ final class KeyspaceCalls {
 
   CommandResult execute(Command.Builder command) {
     CommandResult result =
-        switch (cluster.await(new MvccRequest.Execute(group, command.build()), options)) {
+        switch (runtime.await(new MvccRequest.Execute(group, command.build()), options)) {
           case MvccAnswer.Executed executed -> executed.result();
-          case MvccAnswer answer -> throw unanswered(answer);
+          case MvccAnswer answer -> throw toException(answer);
         };
-    check(result.getStatus(), result.getMessage(), result.getCompactRevision());
+    checkStatus(result.getStatus(), result.getMessage(), result.getCompactRevision());
     return result;
   }
 
@@ -137,20 +137,21 @@ final class KeyspaceCalls {
    * @return empty when there was no answer in time
    */
   Optional<HistoryReader.Batch> history(Cursor from, KeyInterval keys, long waitNanos) {
-    HistoryReader reader = new HistoryReader(cluster::execute, group, options);
+    HistoryReader reader = new HistoryReader(runtime::execute, group, options);
     CallOptions wait = new CallOptions(Math.clamp(waitNanos, 1, options.timeoutNanos()), null);
     HistoryReader.Result result =
-        cluster.awaitSteps(
+        runtime.awaitSteps(
             () -> reader.next(from, keys, false, wait),
             message ->
                 new HistoryReader.Unanswered(
                     KvAnswer.Failed.unanswered(group, 0, FailureCode.TIMEOUT, false, message)));
     return switch (result) {
       case HistoryReader.Batch batch -> Optional.of(batch);
-      case HistoryReader.Compacted gone ->
-          throw new NotAppliedException(Outcome.Reason.INVALID, historyGone(gone.oldest().next()));
+      case HistoryReader.Compacted compacted ->
+          throw new NotAppliedException(
+              Outcome.Reason.INVALID, compactedMessage(compacted.oldest().next()));
       case HistoryReader.Unanswered none -> {
-        FlotillaException failure = unanswered(none.failure());
+        FlotillaException failure = toException(none.failure());
         if (!mayRetry(failure)) {
           throw failure;
         }
@@ -159,28 +160,29 @@ final class KeyspaceCalls {
     };
   }
 
-  private static String historyGone(long oldest) {
+  private static String compactedMessage(long oldest) {
     return "the history before revision " + oldest + " is gone";
   }
 
-  private MvccAnswer.Read read(Query query, boolean large) {
-    MvccRequest request = new MvccRequest.Read(group, query, Consistency.LINEARIZABLE, 0, large);
-    return switch (cluster.await(request, options)) {
+  private MvccAnswer.Read read(Query query, boolean largeResponse) {
+    MvccRequest request =
+        new MvccRequest.Read(group, query, Consistency.LINEARIZABLE, 0, largeResponse);
+    return switch (runtime.await(request, options)) {
       case MvccAnswer.Read read -> {
         QueryResult result = read.result();
-        check(result.getStatus(), result.getMessage(), result.getCompactRevision());
+        checkStatus(result.getStatus(), result.getMessage(), result.getCompactRevision());
         yield read;
       }
-      case MvccAnswer answer -> throw unanswered(answer);
+      case MvccAnswer answer -> throw toException(answer);
     };
   }
 
-  private static void check(Status status, String message, long compactRevision) {
+  private static void checkStatus(Status status, String message, long compactRevision) {
     String reason =
         switch (status) {
           case STATUS_OK -> "";
           case STATUS_LEASE_NOT_FOUND -> LEASE_ENDED;
-          case STATUS_COMPACTED -> historyGone(compactRevision);
+          case STATUS_COMPACTED -> compactedMessage(compactRevision);
           default -> message.isEmpty() ? status.name() : message;
         };
     if (!reason.isEmpty()) {
@@ -188,7 +190,7 @@ final class KeyspaceCalls {
     }
   }
 
-  static FlotillaException unanswered(MvccAnswer answer) {
+  static FlotillaException toException(MvccAnswer answer) {
     if (!(answer instanceof KvAnswer.Failed failed)) {
       throw new IllegalStateException("unexpected answer type: " + answer);
     }

@@ -57,7 +57,7 @@ public final class KeyspaceEntry {
 
   private ByteString value() {
     if (type != ValueType.VALUE_TYPE_STRING) {
-      throw new NotAppliedException(Outcome.Reason.INVALID, ValueTypes.wrongType(type));
+      throw new NotAppliedException(Outcome.Reason.INVALID, ValueTypes.wrongTypeMessage(type));
     }
     return kv.getValue();
   }

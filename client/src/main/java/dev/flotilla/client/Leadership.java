@@ -11,8 +11,8 @@ package dev.flotilla.client;
  * }
  */
 public final class Leadership extends Lock {
-  Leadership(Claim claim) {
-    super(claim);
+  Leadership(LockQueueEntry ticket) {
+    super(ticket);
   }
 
   /**
@@ -26,6 +26,6 @@ public final class Leadership extends Lock {
    *     lost
    */
   public void proclaim(String value) {
-    claim.put(Utf8.of(value));
+    ticket.put(Utf8.of(value));
   }
 }

@@ -40,15 +40,15 @@ public final class Lease implements AutoCloseable {
    * The local expiry time. It is measured from when the request was sent, so it precedes the expiry
    * in the cluster.
    */
-  private volatile long endNanos;
+  private volatile long expiryNanos;
 
   private Lease(KeyspaceCalls calls, CommandResult granted, long sentNanos) {
     this.calls = calls;
     this.id = granted.getLease();
     this.ttlNanos = Duration.ofSeconds(granted.getTtlSeconds(0)).toNanos();
     calls.leases().add(this);
-    calls.endWithClient(ended);
-    renewed(sentNanos);
+    calls.completeOnClose(ended);
+    onRenewed(sentNanos);
   }
 
   static Lease grant(KeyspaceCalls calls, Duration ttl) {
@@ -58,15 +58,15 @@ public final class Lease implements AutoCloseable {
     return new Lease(calls, calls.execute(Command.newBuilder().setGrantLease(grant)), sentNanos);
   }
 
-  private void renewed(long sentNanos) {
-    endNanos = sentNanos + ttlNanos;
+  private void onRenewed(long sentNanos) {
+    expiryNanos = sentNanos + ttlNanos;
     calls.after(ttlNanos / 3, this::renew);
-    calls.after(endNanos - System.nanoTime(), this::endIfExpired);
+    calls.after(expiryNanos - System.nanoTime(), this::endIfExpired);
   }
 
   private void endIfExpired() {
-    if (System.nanoTime() - endNanos >= 0) {
-      lose();
+    if (System.nanoTime() - expiryNanos >= 0) {
+      markLost();
     }
   }
 
@@ -93,21 +93,21 @@ public final class Lease implements AutoCloseable {
             throw new UncheckedIOException(new IOException(answer.toString()));
           } else if (executed.result().getTtlSecondsCount() == 1
               && executed.result().getTtlSeconds(0) > 0) {
-            renewed(sentNanos);
+            onRenewed(sentNanos);
           } else {
-            lose();
+            markLost();
           }
         });
   }
 
-  private void lose() {
+  private void markLost() {
     ended.complete(null);
     calls.leases().remove(this);
   }
 
   /** Returns the time until the local expiry, or zero if the lease has ended. */
   Duration timeLeft() {
-    return Duration.ofNanos(ended.isDone() ? 0 : Math.max(0, endNanos - System.nanoTime()));
+    return Duration.ofNanos(ended.isDone() ? 0 : Math.max(0, expiryNanos - System.nanoTime()));
   }
 
   /**
@@ -139,7 +139,7 @@ public final class Lease implements AutoCloseable {
    * }
    */
   public boolean isAlive() {
-    return !ended.isDone() && System.nanoTime() - endNanos < 0;
+    return !ended.isDone() && System.nanoTime() - expiryNanos < 0;
   }
 
   /**
@@ -166,7 +166,7 @@ public final class Lease implements AutoCloseable {
   public void close() {
     // A lease that has expired locally may still exist in the cluster, but its revocation is not
     // worth waiting for.
-    Duration useful = Duration.ofNanos(Math.max(0, endNanos - System.nanoTime()));
-    calls.leases().await(revoke(), useful);
+    Duration maxWait = Duration.ofNanos(Math.max(0, expiryNanos - System.nanoTime()));
+    calls.leases().await(revoke(), maxWait);
   }
 }

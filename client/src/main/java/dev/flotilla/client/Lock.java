@@ -16,10 +16,10 @@ import java.util.concurrent.CompletableFuture;
  */
 public sealed class Lock implements AutoCloseable permits Leadership {
   /** This process's entry in the lock's queue, with the lease that keeps the entry alive. */
-  final Claim claim;
+  final LockQueueEntry ticket;
 
-  Lock(Claim claim) {
-    this.claim = claim;
+  Lock(LockQueueEntry ticket) {
+    this.ticket = ticket;
   }
 
   /**
@@ -30,7 +30,7 @@ public sealed class Lock implements AutoCloseable permits Leadership {
    * }
    */
   public long token() {
-    return claim.token();
+    return ticket.fencingToken();
   }
 
   /**
@@ -43,7 +43,7 @@ public sealed class Lock implements AutoCloseable permits Leadership {
    * }
    */
   public boolean isHeld() {
-    return claim.isHeld();
+    return ticket.isHeld();
   }
 
   /**
@@ -55,7 +55,7 @@ public sealed class Lock implements AutoCloseable permits Leadership {
    * }
    */
   public Duration timeLeft() {
-    return claim.timeLeft();
+    return ticket.timeLeft();
   }
 
   /**
@@ -67,7 +67,7 @@ public sealed class Lock implements AutoCloseable permits Leadership {
    * }
    */
   public CompletableFuture<Void> ended() {
-    return claim.ended();
+    return ticket.whenLeaseEnds();
   }
 
   /**
@@ -79,6 +79,6 @@ public sealed class Lock implements AutoCloseable permits Leadership {
    */
   @Override
   public void close() {
-    claim.close();
+    ticket.close();
   }
 }

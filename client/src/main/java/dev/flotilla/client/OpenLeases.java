@@ -13,15 +13,16 @@ final class OpenLeases {
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
 
   private final Set<Lease> leases = ConcurrentHashMap.newKeySet();
-  private final BooleanSupplier onOwnThread;
+  private final BooleanSupplier isClientThread;
 
   /**
    * Creates an empty set of leases.
    *
-   * @param onOwnThread tests whether the current thread belongs to the client and so must not block
+   * @param isClientThread tests whether the current thread belongs to the client and so must not
+   *     block
    */
-  OpenLeases(BooleanSupplier onOwnThread) {
-    this.onOwnThread = onOwnThread;
+  OpenLeases(BooleanSupplier isClientThread) {
+    this.isClientThread = isClientThread;
   }
 
   void add(Lease lease) {
@@ -44,7 +45,7 @@ final class OpenLeases {
    * other clients would then wait until the lease expires. The thread stays interrupted.
    */
   void await(CompletableFuture<Void> revoked, Duration timeout) {
-    if (!onOwnThread.getAsBoolean()) {
+    if (!isClientThread.getAsBoolean()) {
       revoked.copy().completeOnTimeout(null, timeout.toNanos(), TimeUnit.NANOSECONDS).join();
     }
   }

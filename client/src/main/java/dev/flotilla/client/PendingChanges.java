@@ -25,10 +25,11 @@ final class PendingChanges implements KeyWatch.Listener {
    * The drained contents of the buffer.
    *
    * @param position the watch's position after the changes
-   * @param loss why later changes cannot be delivered, or null if they can
+   * @param lossReason why later changes cannot be delivered, or null if they can
    * @param ended whether the watch has ended
    */
-  record Taken(List<Event> changes, WatchPosition position, @Nullable String loss, boolean ended) {}
+  record Batch(
+      List<Event> changes, WatchPosition position, @Nullable String lossReason, boolean ended) {}
 
   private final LongSupplier nanoTime;
 
@@ -36,54 +37,55 @@ final class PendingChanges implements KeyWatch.Listener {
   private List<Event> changes = new ArrayList<>();
   private long bytes;
   private WatchPosition position;
-  private @Nullable String loss;
+  private @Nullable String lossReason;
   private boolean ended;
-  private @Nullable CompletableFuture<Void> awaited;
-  private long takenNanos;
+  private @Nullable CompletableFuture<Void> waiter;
+  private long lastTakeNanos;
 
   PendingChanges(WatchPosition from, LongSupplier nanoTime) {
     this.position = from;
     this.nanoTime = nanoTime;
-    this.takenNanos = nanoTime.getAsLong();
+    this.lastTakeNanos = nanoTime.getAsLong();
   }
 
   /**
    * Returns a future that completes when there are changes, or none will come. Call {@link #take}
    * next.
    */
-  synchronized CompletableFuture<Void> news() {
-    CompletableFuture<Void> news = new CompletableFuture<>();
-    awaited = news;
-    if (!changes.isEmpty() || loss != null || ended) {
+  synchronized CompletableFuture<Void> whenAvailable() {
+    CompletableFuture<Void> available = new CompletableFuture<>();
+    waiter = available;
+    if (!changes.isEmpty() || lossReason != null || ended) {
       wake();
     }
-    return news;
+    return available;
   }
 
-  synchronized Taken take() {
+  synchronized Batch take() {
     wake();
-    awaited = null;
-    takenNanos = nanoTime.getAsLong();
-    Taken taken = new Taken(changes, position, loss, ended);
+    waiter = null;
+    lastTakeNanos = nanoTime.getAsLong();
+    Batch taken = new Batch(changes, position, lossReason, ended);
     changes = new ArrayList<>();
     bytes = 0;
     return taken;
   }
 
   private void wake() {
-    if (awaited != null) {
-      awaited.complete(null);
+    if (waiter != null) {
+      waiter.complete(null);
     }
   }
 
   @Override
   public synchronized boolean isReady() {
-    return bytes < MAX_BYTES && loss == null;
+    return bytes < MAX_BYTES && lossReason == null;
   }
 
   @Override
   public synchronized boolean isPermitted() {
-    return loss == null && (awaited != null || nanoTime.getAsLong() - takenNanos < IDLE_NANOS);
+    return lossReason == null
+        && (waiter != null || nanoTime.getAsLong() - lastTakeNanos < IDLE_NANOS);
   }
 
   @Override
@@ -95,15 +97,15 @@ final class PendingChanges implements KeyWatch.Listener {
   }
 
   @Override
-  public synchronized void reached(WatchPosition now) {
-    if (loss == null) {
-      position = now;
+  public synchronized void reached(WatchPosition current) {
+    if (lossReason == null) {
+      position = current;
     }
   }
 
   @Override
   public synchronized void lost(String reason) {
-    loss = reason;
+    lossReason = reason;
     wake();
   }
 

@@ -251,10 +251,10 @@ public abstract sealed class Request<T>
    * @throws IllegalArgumentException for a scan, a transaction, or a second condition
    */
   public Conditional<T> ifChangeRevision(long changeRevision) {
-    return with(KeyMessages.changeRevisionIs(changeRevision));
+    return withCondition(KeyMessages.changeRevisionIs(changeRevision));
   }
 
-  Conditional<T> with(Condition condition) {
+  Conditional<T> withCondition(Condition condition) {
     Command op = asOperation();
     if (!CommandOperation.of(op).condition(op).equals(Conditions.NONE)) {
       throw new IllegalArgumentException("an operation has one condition at most");
@@ -267,7 +267,7 @@ public abstract sealed class Request<T>
     private final byte[] key;
 
     private Get(byte[] key, Consistency consistency) {
-      super(KvRequest.Read.ofValue(key, KvRequest.INLINE_BYTES, consistency), KeyResults::found);
+      super(KvRequest.Read.ofValue(key, KvRequest.INLINE_BYTES, consistency), KeyResults::toValue);
       this.key = key;
     }
 
@@ -300,7 +300,7 @@ public abstract sealed class Request<T>
     private final dev.flotilla.proto.kv.v1.Put put;
 
     private Put(dev.flotilla.proto.kv.v1.Put put) {
-      super(KeyMessages.write(put), KeyResults::written);
+      super(KeyMessages.write(put), KeyResults::toWriteResult);
       this.put = put;
     }
 
@@ -363,7 +363,7 @@ public abstract sealed class Request<T>
      * }
      */
     public Conditional<WriteResult> ifAbsent() {
-      return with(Conditions.ABSENT);
+      return withCondition(Conditions.ABSENT);
     }
 
     /**
@@ -374,7 +374,7 @@ public abstract sealed class Request<T>
      * }
      */
     public Conditional<WriteResult> ifPresent() {
-      return with(Conditions.PRESENT);
+      return withCondition(Conditions.PRESENT);
     }
 
     /**
@@ -387,14 +387,14 @@ public abstract sealed class Request<T>
      * }
      */
     public Conditional<WriteResult> ifRevision(long revision) {
-      return with(Conditions.revisionIs(revision));
+      return withCondition(Conditions.revisionIs(revision));
     }
   }
 
   /** A request that deletes a key. */
   public static final class Delete extends Request<WriteResult> {
     private Delete(byte[] key) {
-      super(KeyMessages.delete(key, false), KeyResults::written);
+      super(KeyMessages.delete(key, false), KeyResults::toWriteResult);
     }
 
     /**
@@ -407,14 +407,14 @@ public abstract sealed class Request<T>
      * }
      */
     public Conditional<WriteResult> ifRevision(long revision) {
-      return with(Conditions.revisionIs(revision));
+      return withCondition(Conditions.revisionIs(revision));
     }
   }
 
   /** Resets a key's time to live. */
   public static final class Touch extends Request<WriteResult> {
     private Touch(byte[] key, long ttlMillis) {
-      super(KeyMessages.touch(key, ttlMillis, false), KeyResults::written);
+      super(KeyMessages.touch(key, ttlMillis, false), KeyResults::toWriteResult);
     }
 
     /**
@@ -428,14 +428,14 @@ public abstract sealed class Request<T>
      * }
      */
     public Conditional<WriteResult> ifRevision(long revision) {
-      return with(Conditions.revisionIs(revision));
+      return withCondition(Conditions.revisionIs(revision));
     }
   }
 
   /** A get-and-touch or a get-and-delete. */
   static final class GetAndModify extends Request<Optional<StoredValue>> {
     private GetAndModify(KvRequest operation, long ttlMillis) {
-      super(operation, answer -> KeyResults.returned(answer, ttlMillis));
+      super(operation, answer -> KeyResults.toReturnedValue(answer, ttlMillis));
     }
   }
 
@@ -444,7 +444,7 @@ public abstract sealed class Request<T>
     private final dev.flotilla.proto.kv.v1.Add add;
 
     private Add(dev.flotilla.proto.kv.v1.Add add) {
-      super(KeyMessages.write(add), KeyResults::added);
+      super(KeyMessages.write(add), KeyResults::toAddResult);
       this.add = add;
     }
 
@@ -471,7 +471,8 @@ public abstract sealed class Request<T>
      */
     public Conditional<AddResult> between(long min, long max) {
       return new Conditional<>(
-          KeyMessages.write(add.toBuilder().setMin(min).setMax(max).build()), KeyResults::added);
+          KeyMessages.write(add.toBuilder().setMin(min).setMax(max).build()),
+          KeyResults::toAddResult);
     }
   }
 
@@ -484,7 +485,7 @@ public abstract sealed class Request<T>
     private final boolean withValues;
 
     private Scan(KeyInterval range, int limit, boolean withValues) {
-      super(new KvRequest.Scan(range, limit, withValues), KeyResults::page);
+      super(new KvRequest.Scan(range, limit, withValues), KeyResults::toPage);
       this.range = range;
       this.limit = limit;
       this.withValues = withValues;

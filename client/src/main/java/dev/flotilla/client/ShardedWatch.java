@@ -28,19 +28,19 @@ import org.jspecify.annotations.Nullable;
  * }
  */
 public final class ShardedWatch implements AutoCloseable {
-  private final ClientRuntime cluster;
+  private final ClientRuntime runtime;
   private final KeyInterval keys;
   private volatile WatchPosition position;
 
   /** The running subscription, or null before the first {@link #next} and after it has stopped. */
-  private volatile @Nullable Reading reading;
+  private volatile @Nullable Subscription subscription;
 
   private volatile boolean closed;
 
-  private record Reading(ClusterPath.OpenWatch watch, PendingChanges buffer) {}
+  private record Subscription(ClusterPath.OpenWatch watch, PendingChanges buffer) {}
 
-  ShardedWatch(ClientRuntime cluster, KeyInterval keys, WatchPosition from) {
-    this.cluster = cluster;
+  ShardedWatch(ClientRuntime runtime, KeyInterval keys, WatchPosition from) {
+    this.runtime = runtime;
     this.keys = keys;
     this.position = from;
   }
@@ -72,28 +72,28 @@ public final class ShardedWatch implements AutoCloseable {
    *     client is closed
    */
   public List<Change> next(Duration timeout) {
-    cluster.checkMayBlock();
+    runtime.checkMayBlock();
     long startNanos = System.nanoTime();
     while (true) {
-      if (closed || cluster.isClosed()) {
+      if (closed || runtime.isClosed()) {
         throw new NotAppliedException(
             Outcome.Reason.UNAVAILABLE, closed ? "the watch is closed" : "the client was closed");
       }
-      Reading now = read();
+      Subscription current = ensureSubscribed();
       long leftNanos = TimeUnit.NANOSECONDS.convert(timeout) - (System.nanoTime() - startNanos);
-      boolean inTime = await(now.buffer.news(), leftNanos);
-      PendingChanges.Taken taken = now.buffer.take();
+      boolean inTime = await(current.buffer.whenAvailable(), leftNanos);
+      PendingChanges.Batch taken = current.buffer.take();
       position = taken.position();
-      if (taken.loss() != null || taken.ended()) {
+      if (taken.lossReason() != null || taken.ended()) {
         stop();
       } else {
-        now.watch.resume().run();
+        current.watch.resume().run();
       }
       if (!taken.changes().isEmpty()) {
-        return taken.changes().stream().map(ShardedWatch::change).toList();
+        return taken.changes().stream().map(ShardedWatch::toChange).toList();
       }
-      if (taken.loss() != null) {
-        throw new NotAppliedException(Outcome.Reason.INVALID, taken.loss());
+      if (taken.lossReason() != null) {
+        throw new NotAppliedException(Outcome.Reason.INVALID, taken.lossReason());
       }
       if (Thread.currentThread().isInterrupted()) {
         throw new NotAppliedException(Outcome.Reason.UNAVAILABLE, "interrupted while waiting");
@@ -104,23 +104,23 @@ public final class ShardedWatch implements AutoCloseable {
     }
   }
 
-  private Reading read() {
-    Reading now = reading;
-    if (now == null) {
+  private Subscription ensureSubscribed() {
+    Subscription current = subscription;
+    if (current == null) {
       PendingChanges buffer = new PendingChanges(position, System::nanoTime);
-      now = new Reading(cluster.path.watch(keys, position, buffer), buffer);
-      reading = now;
+      current = new Subscription(runtime.path.watch(keys, position, buffer), buffer);
+      subscription = current;
     }
-    return now;
+    return current;
   }
 
   /**
    * Waits for the future. Returns false on timeout or interrupt, and preserves the interrupt flag.
    */
-  private boolean await(CompletableFuture<Void> news, long timeoutNanos) {
-    cluster.endWithClient(news);
+  private boolean await(CompletableFuture<Void> available, long timeoutNanos) {
+    runtime.completeOnClose(available);
     try {
-      news.get(Math.max(0, timeoutNanos), TimeUnit.NANOSECONDS);
+      available.get(Math.max(0, timeoutNanos), TimeUnit.NANOSECONDS);
       return true;
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -136,9 +136,9 @@ public final class ShardedWatch implements AutoCloseable {
    * Converts an event. In a sharded group, the event's mod revision is a log index, and its version
    * field holds the key's revision.
    */
-  private static Change change(Event event) {
+  private static Change toChange(Event event) {
     KeyValue kv = event.getKv();
-    return Watch.change(event, kv.toBuilder().setModRevision(kv.getVersion()).build());
+    return Watch.toChange(event, kv.toBuilder().setModRevision(kv.getVersion()).build());
   }
 
   /**
@@ -157,11 +157,11 @@ public final class ShardedWatch implements AutoCloseable {
   }
 
   private void stop() {
-    Reading now = reading;
-    reading = null;
-    if (now != null) {
-      now.watch.close().run();
-      now.buffer.ended();
+    Subscription current = subscription;
+    subscription = null;
+    if (current != null) {
+      current.watch.close().run();
+      current.buffer.ended();
     }
   }
 }

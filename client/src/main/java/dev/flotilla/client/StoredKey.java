@@ -89,7 +89,7 @@ public final class StoredKey {
    * }
    */
   public long storedBytes() {
-    return key.isTyped() ? key.collectionBytes() : key.name().size() + key.sizeBytes();
+    return key.isCollection() ? key.collectionBytes() : key.name().size() + key.sizeBytes();
   }
 
   /**

@@ -49,7 +49,7 @@ public final class StoredValue {
     this.millisLeft = millisLeft;
   }
 
-  StoredValue touched(long ttlMillis) {
+  StoredValue withTtl(long ttlMillis) {
     return new StoredValue(bytes, revision, UNKNOWN, ttlMillis);
   }
 

@@ -1,10 +1,10 @@
 package dev.flotilla.client;
 
 import dev.flotilla.client.routing.CallOptions;
-import dev.flotilla.client.routing.PartTimer;
-import dev.flotilla.client.routing.Persistence;
+import dev.flotilla.client.routing.LatencyPhase;
+import dev.flotilla.client.routing.PhaseTimer;
+import dev.flotilla.client.routing.RetryPolicy;
 import dev.flotilla.client.routing.SpanAttributes;
-import dev.flotilla.client.routing.TimePart;
 import dev.flotilla.client.routing.TraceParent;
 import dev.flotilla.client.routing.request.GroupAnswer;
 import dev.flotilla.client.routing.request.KvAnswer;
@@ -17,10 +17,10 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Traces one request. It implements {@link Persistence} only for the router's callbacks about waits
+ * Traces one request. It implements {@link RetryPolicy} only for the router's callbacks about waits
  * and retries, which become attributes of the span.
  */
-final class TracedCall implements Persistence {
+final class TracedCall implements RetryPolicy {
   /** Traces nothing. */
   static final RequestTracer NONE =
       new RequestTracer() {
@@ -37,7 +37,7 @@ final class TracedCall implements Persistence {
 
   private final RequestTracer.OpenSpan span;
   private final String operation;
-  private final PartTimer timer;
+  private final PhaseTimer timer;
 
   /** Whether the request went through a balancer, whose span then has the latency breakdown. */
   private volatile boolean forwarded;
@@ -45,7 +45,8 @@ final class TracedCall implements Persistence {
   private TracedCall(RequestTracer.OpenSpan span, String operation, boolean writes) {
     this.span = span;
     this.operation = operation;
-    this.timer = new PartTimer(writes ? TimePart.COMMITTING : TimePart.READING, System.nanoTime());
+    this.timer =
+        new PhaseTimer(writes ? LatencyPhase.COMMITTING : LatencyPhase.READING, System.nanoTime());
   }
 
   /** Starts a span, or returns null if the request is not traced. */
@@ -55,16 +56,18 @@ final class TracedCall implements Persistence {
   }
 
   /** Returns options that report to {@code call}, or the given options if {@code call} is null. */
-  static CallOptions options(@Nullable TracedCall call, CallOptions plain) {
-    return call == null ? plain : new CallOptions(plain.timeoutNanos(), plain.identity(), call);
+  static CallOptions options(@Nullable TracedCall call, CallOptions untraced) {
+    return call == null
+        ? untraced
+        : new CallOptions(untraced.timeoutNanos(), untraced.identity(), call);
   }
 
   /** Ends the span when all responses have arrived. */
   void endAfter(List<? extends CompletableFuture<? extends GroupAnswer>> answers) {
     var unused =
         CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
-            .whenComplete((done, bug) ->
-                end(answers.size(), bug == null ? firstError(answers) : FailureCode.INTERNAL));
+            .whenComplete((done, failure) ->
+                end(answers.size(), failure == null ? firstError(answers) : FailureCode.INTERNAL));
   }
 
   private static @Nullable FailureCode firstError(
@@ -81,13 +84,13 @@ final class TracedCall implements Persistence {
 
   private void end(int requests, @Nullable FailureCode error) {
     long[] nanos = timer.nanosUntil(System.nanoTime());
-    Map<TimePart, Long> parts = new EnumMap<>(TimePart.class);
-    for (TimePart part : TimePart.values()) {
-      if (!forwarded && nanos[part.ordinal()] > 0) {
-        parts.put(part, nanos[part.ordinal()]);
+    Map<LatencyPhase, Long> phaseNanos = new EnumMap<>(LatencyPhase.class);
+    for (LatencyPhase phase : LatencyPhase.values()) {
+      if (!forwarded && nanos[phase.ordinal()] > 0) {
+        phaseNanos.put(phase, nanos[phase.ordinal()]);
       }
     }
-    Map<String, Object> attributes = SpanAttributes.of(operation, parts, timer.restarts());
+    Map<String, Object> attributes = SpanAttributes.of(operation, phaseNanos, timer.restarts());
     if (requests > 1) {
       attributes.put("db.operation.batch.size", (long) requests);
     }
@@ -98,13 +101,13 @@ final class TracedCall implements Persistence {
   }
 
   @Override
-  public void waited(TimePart part, int group, long fromNanos, long toNanos) {
-    timer.waited(part, group, fromNanos, toNanos);
+  public void onWait(LatencyPhase phase, int group, long fromNanos, long toNanos) {
+    timer.onWait(phase, group, fromNanos, toNanos);
   }
 
   @Override
-  public void beganAgain() {
-    timer.beganAgain();
+  public void onRetry() {
+    timer.onRetry();
   }
 
   @Override

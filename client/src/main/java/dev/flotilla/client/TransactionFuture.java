@@ -84,14 +84,14 @@ final class TransactionFuture<T> extends CompletableFuture<T> {
   }
 
   /** Sends a request, unless the transaction has been stopped. */
-  KvAnswer send(KvRequest request, Function<KvRequest, KvAnswer> cluster) {
+  KvAnswer send(KvRequest request, Function<KvRequest, KvAnswer> sender) {
     synchronized (lock) {
       if (isStopped()) {
         return KvAnswer.Failed.unanswered(0, 0, FailureCode.UNAVAILABLE, false, "cancelled");
       }
       mayHaveCommitted = request.command();
     }
-    KvAnswer answer = cluster.apply(request);
+    KvAnswer answer = sender.apply(request);
     synchronized (lock) {
       mayHaveCommitted &= answer.outcome() != KvAnswer.OutcomeCode.NOT_APPLIED;
     }

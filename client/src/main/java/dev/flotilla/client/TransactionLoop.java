@@ -34,8 +34,8 @@ record TransactionLoop(
     RandomGenerator random,
     AttemptQueue queue) {
 
-  private static final long FIRST_PAUSE_NANOS = 2_000_000;
-  private static final long MAX_PAUSE_NANOS = 250_000_000;
+  private static final long MIN_BACKOFF_NANOS = 2_000_000;
+  private static final long MAX_BACKOFF_NANOS = 250_000_000;
   private static final int MAX_CAUSES = 16;
 
   private static final ThreadLocal<Boolean> RUNNING = new ThreadLocal<>();
@@ -54,7 +54,7 @@ record TransactionLoop(
       Function<KvRequest, KvAnswer> sender,
       BooleanSupplier stopped) {
     long startNanos = nanoTime.getAsLong();
-    TransactionTurns turns = new TransactionTurns(queue);
+    TransactionScheduler scheduler = new TransactionScheduler(queue);
     try {
       for (int runs = 1; ; runs++) {
         if (stopped.getAsBoolean()) {
@@ -67,22 +67,22 @@ record TransactionLoop(
           // other JVM languages can throw undeclared checked exceptions
         } catch (Exception | AssertionError e) {
           Optional<ByteString> changed =
-              run.failedWith(e) || isInDoubt(e) ? Optional.empty() : checkReads(run, e);
+              run.failedWith(e) || isInDoubt(e) ? Optional.empty() : validateReads(run, e);
           if (changed.isEmpty()) {
             throw e;
           }
-          awaitNextRun(turns, run, changed.get(), runs, startNanos);
+          awaitNextRun(scheduler, run, changed.get(), runs, startNanos);
           continue;
         }
-        turns.awaitCommit(run, nanosLeft(startNanos));
+        scheduler.awaitCommit(run, nanosLeft(startNanos));
         Optional<ByteString> changed = run.finish(true);
         if (changed.isEmpty()) {
           return result;
         }
-        awaitNextRun(turns, run, changed.get(), runs, startNanos);
+        awaitNextRun(scheduler, run, changed.get(), runs, startNanos);
       }
     } finally {
-      turns.end();
+      scheduler.end();
     }
   }
 
@@ -142,14 +142,14 @@ record TransactionLoop(
    * Validates the reads after the function has thrown, because inconsistent reads may have caused
    * the exception. Returns a key that has changed, if any.
    */
-  private static Optional<ByteString> checkReads(TransactionRun run, Throwable thrown) {
+  private static Optional<ByteString> validateReads(TransactionRun run, Throwable thrown) {
     try {
       return run.finish(false);
     } catch (NotAppliedException e) {
-      NotAppliedException unchecked =
+      NotAppliedException notValidated =
           new NotAppliedException(e.reason(), String.valueOf(e.getMessage()));
-      unchecked.addSuppressed(thrown);
-      throw unchecked;
+      notValidated.addSuppressed(thrown);
+      throw notValidated;
     }
   }
 
@@ -158,12 +158,16 @@ record TransactionLoop(
   }
 
   private void awaitNextRun(
-      TransactionTurns turns, TransactionRun lost, ByteString changed, int runs, long startNanos) {
-    turns.end();
+      TransactionScheduler scheduler,
+      TransactionRun conflicted,
+      ByteString changed,
+      int runs,
+      long startNanos) {
+    scheduler.end();
     long leftNanos = nanosLeft(startNanos);
     if (leftNanos > 0
-        && pause(runs, leftNanos)
-        && turns.awaitRunAfter(lost, changed, nanosLeft(startNanos))) {
+        && backOff(runs, leftNanos)
+        && scheduler.awaitRetry(conflicted, changed, nanosLeft(startNanos))) {
       return;
     }
     if (Thread.currentThread().isInterrupted()) {
@@ -185,8 +189,8 @@ record TransactionLoop(
    *
    * @return false if the thread was interrupted
    */
-  private boolean pause(int runs, long leftNanos) {
-    long limitNanos = Math.min(MAX_PAUSE_NANOS, FIRST_PAUSE_NANOS << Math.min(runs - 1, 16));
+  private boolean backOff(int runs, long leftNanos) {
+    long limitNanos = Math.min(MAX_BACKOFF_NANOS, MIN_BACKOFF_NANOS << Math.min(runs - 1, 16));
     try {
       sleeper.sleep(Math.min(1 + random.nextLong(limitNanos), leftNanos));
       return true;

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * request that validates the reads and commits the writes. Thread-safe.
  */
 final class TransactionRun {
-  private final Function<KvRequest, KvAnswer> cluster;
+  private final Function<KvRequest, KvAnswer> sender;
 
   /** An explicit lock, because on Java 21 a monitor would pin a virtual thread during a read. */
   private final ReentrantLock lock = new ReentrantLock();
@@ -37,7 +37,7 @@ final class TransactionRun {
   /**
    * The number of read requests. The reads of a single request are consistent without validation.
    */
-  private int reads;
+  private int readRequests;
 
   private boolean ended;
 
@@ -52,10 +52,10 @@ final class TransactionRun {
   /**
    * Starts an attempt.
    *
-   * @param cluster sends a request and waits for its answer
+   * @param sender sends a request and waits for its answer
    */
-  TransactionRun(Function<KvRequest, KvAnswer> cluster) {
-    this.cluster = cluster;
+  TransactionRun(Function<KvRequest, KvAnswer> sender) {
+    this.sender = sender;
   }
 
   List<Optional<StoredValue>> read(List<ByteString> names) {
@@ -65,7 +65,7 @@ final class TransactionRun {
       if (failure != null) {
         throw failure;
       }
-      List<BufferedKey> wanted = names.stream().map(this::buffered).toList();
+      List<BufferedKey> wanted = names.stream().map(this::bufferFor).toList();
       if (wanted.stream().anyMatch(BufferedKey::needsRead)) {
         fetch(wanted.stream().distinct().filter(key -> key.needsRead() || key.wasRead()).toList());
       }
@@ -80,13 +80,13 @@ final class TransactionRun {
    * snapshot.
    */
   private void fetch(List<BufferedKey> wanted) {
-    reads++;
+    readRequests++;
     try {
       if (wanted.size() == 1) {
         BufferedKey only = wanted.getFirst();
         byte[] key = only.key.toByteArray();
-        only.read(
-            KeyResults.found(
+        only.recordRead(
+            KeyResults.toValue(
                 send(
                     KvRequest.Read.ofValue(
                         key, KvRequest.INLINE_BYTES, Consistency.LINEARIZABLE))));
@@ -94,12 +94,13 @@ final class TransactionRun {
       }
       List<Command> ops =
           wanted.stream()
-              .map(key -> key.wasRead() ? key.check().getFirst() : KeyMessages.read(key.key))
+              .map(
+                  key -> key.wasRead() ? key.validationOps().getFirst() : KeyMessages.read(key.key))
               .toList();
       KvAnswer.Committed snapshot = (KvAnswer.Committed) send(new KvRequest.Txn(ops));
       for (int i = 0; i < ops.size(); i++) {
         if (ops.get(i).hasRead()) {
-          wanted.get(i).read(KeyResults.found(snapshot.answer(i, ops.get(i))));
+          wanted.get(i).recordRead(KeyResults.toValue(snapshot.answer(i, ops.get(i))));
         }
       }
     } catch (NotAppliedException e) {
@@ -112,13 +113,13 @@ final class TransactionRun {
     lock.lock();
     try {
       requireRunning();
-      buffered(CommandOperation.of(write).key(write)).write(write);
+      bufferFor(CommandOperation.of(write).key(write)).write(write);
     } finally {
       lock.unlock();
     }
   }
 
-  private BufferedKey buffered(ByteString key) {
+  private BufferedKey bufferFor(ByteString key) {
     if (keys.size() == TxnLimits.MAX_PUBLIC_OPS && !keys.containsKey(key)) {
       failure =
           new NotAppliedException(
@@ -145,8 +146,8 @@ final class TransactionRun {
   }
 
   /** Returns the matching keys. Call after {@link #end}. */
-  List<ByteString> keys(Predicate<BufferedKey> wanted) {
-    return keys.values().stream().filter(wanted).map(buffered -> buffered.key).toList();
+  List<ByteString> keys(Predicate<BufferedKey> filter) {
+    return keys.values().stream().filter(filter).map(buffered -> buffered.key).toList();
   }
 
   /**
@@ -162,9 +163,9 @@ final class TransactionRun {
         throw failure;
       }
       boolean writes = commits && keys.values().stream().anyMatch(BufferedKey::isWritten);
-      if (writes || reads > 1) {
+      if (writes || readRequests > 1) {
         List<Command> ops = new ArrayList<>();
-        keys.values().forEach(key -> ops.addAll(writes ? key.commit() : key.check()));
+        keys.values().forEach(key -> ops.addAll(writes ? key.commitOps() : key.validationOps()));
         var unused = send(new KvRequest.Txn(ops));
       }
     } catch (NotAppliedException e) {
@@ -187,7 +188,7 @@ final class TransactionRun {
   }
 
   private KvAnswer send(KvRequest request) {
-    KvAnswer answer = cluster.apply(request);
+    KvAnswer answer = sender.apply(request);
     // All conditions in these requests validate reads, so a failed condition is a conflict.
     if (answer instanceof KvAnswer.OpFailed failed
         && failed.cause() instanceof KvAnswer.ConditionFailed

@@ -34,7 +34,7 @@ public final class Watch {
   private Cursor cursor;
 
   /** The newest revision that the keyspace is known to have reached. */
-  private long reached;
+  private long knownRevision;
 
   Watch(KeyspaceCalls calls, KeyInterval keys, long revision) {
     this.calls = calls;
@@ -79,7 +79,9 @@ public final class Watch {
         cursor = batch.get().cursor();
         checkNotAhead(batch.get().newest());
         if (!batch.get().events().isEmpty()) {
-          return batch.get().events().stream().map(event -> change(event, event.getKv())).toList();
+          return batch.get().events().stream()
+              .map(event -> toChange(event, event.getKv()))
+              .toList();
         }
       }
       left = timeout.minusNanos(System.nanoTime() - startNanos);
@@ -94,14 +96,15 @@ public final class Watch {
    * @param seen the newest revision of some replica, which may lag
    */
   private void checkNotAhead(long seen) {
-    reached = Math.max(reached, seen);
-    if (cursor.next() - 1 > reached) {
-      reached = calls.revision();
+    knownRevision = Math.max(knownRevision, seen);
+    if (cursor.next() - 1 > knownRevision) {
+      knownRevision = calls.revision();
     }
-    if (cursor.next() - 1 > reached) {
+    if (cursor.next() - 1 > knownRevision) {
       throw new NotAppliedException(
           Outcome.Reason.INVALID,
-          "revision %d is ahead of the keyspace, which is at %d".formatted(cursor.next(), reached));
+          "revision %d is ahead of the keyspace, which is at %d"
+              .formatted(cursor.next(), knownRevision));
     }
   }
 
@@ -110,7 +113,7 @@ public final class Watch {
    *
    * @param kv the event's key and value, with the revision that users see
    */
-  static Change change(Event event, KeyValue kv) {
+  static Change toChange(Event event, KeyValue kv) {
     return event.getType() == EventType.DELETE
         ? new Change.Deleted(kv.getKey().toString(StandardCharsets.UTF_8), kv.getModRevision())
         : new Change.Put(new KeyspaceEntry(kv, ValueTypes.of(event.getValueType())));

@@ -111,7 +111,7 @@ final class TransactionLoopTest {
   private static String text(Command op) {
     CommandOperation operation = CommandOperation.of(op);
     Condition condition = operation.condition(op);
-    return operation.text()
+    return operation.label()
         + " "
         + operation.key(op).toStringUtf8()
         + (condition.hasChangeRevisionIs() ? "@" + condition.getChangeRevisionIs() : "");

@@ -19,15 +19,15 @@ import java.util.stream.Stream;
 public record NodeReports(SortedMap<Integer, NodeStatus> nodes) {
 
   /** Requests the status of all nodes concurrently. */
-  public static CompletableFuture<NodeReports> ask(ClusterState state, NodeCalls calls) {
-    SortedMap<Integer, CompletableFuture<Optional<NodeStatus>>> asked = new TreeMap<>();
-    state.addresses().forEach((node, address) -> asked.put(node, calls.status(node, address)));
-    return CompletableFuture.allOf(asked.values().toArray(CompletableFuture<?>[]::new))
+  public static CompletableFuture<NodeReports> poll(ClusterState state, NodeCalls calls) {
+    SortedMap<Integer, CompletableFuture<Optional<NodeStatus>>> requests = new TreeMap<>();
+    state.addresses().forEach((node, address) -> requests.put(node, calls.status(node, address)));
+    return CompletableFuture.allOf(requests.values().toArray(CompletableFuture<?>[]::new))
         .thenApply(_ -> {
-          SortedMap<Integer, NodeStatus> answered = new TreeMap<>();
-          asked.forEach(
-              (node, answer) -> answer.join().ifPresent(status -> answered.put(node, status)));
-          return new NodeReports(answered);
+          SortedMap<Integer, NodeStatus> statuses = new TreeMap<>();
+          requests.forEach(
+              (node, answer) -> answer.join().ifPresent(status -> statuses.put(node, status)));
+          return new NodeReports(statuses);
         });
   }
 
@@ -35,7 +35,7 @@ public record NodeReports(SortedMap<Integer, NodeStatus> nodes) {
     return Optional.ofNullable(nodes.get(node));
   }
 
-  public boolean answers(int node) {
+  public boolean hasResponded(int node) {
     return nodes.containsKey(node);
   }
 
@@ -47,13 +47,13 @@ public record NodeReports(SortedMap<Integer, NodeStatus> nodes) {
   }
 
   /** Returns the group's replica with the highest applied index. */
-  public Optional<ReplicaStatus> newestOf(int group) {
+  public Optional<ReplicaStatus> mostAdvancedReplica(int group) {
     return replicasOf(group).max(Comparator.comparingLong(ReplicaStatus::getAppliedIndex));
   }
 
   /** Returns the size of the group's keys and values, or 0 if none of its replicas responded. */
   public long bytesOf(int group) {
-    return newestOf(group).map(ReplicaStatus::getStateBytes).orElse(0L);
+    return mostAdvancedReplica(group).map(ReplicaStatus::getStateBytes).orElse(0L);
   }
 
   private Stream<ReplicaStatus> replicasOf(int group) {
@@ -66,7 +66,7 @@ public record NodeReports(SortedMap<Integer, NodeStatus> nodes) {
    * Returns why the node cannot accept a new replica of the group, such as {@code has a full disk},
    * or empty if it can.
    */
-  public Optional<String> whyCannotReceive(int node, int group) {
+  public Optional<String> replicaRejectionReason(int node, int group) {
     NodeStatus status = nodes.get(node);
     if (status == null) {
       return Optional.of("does not answer");

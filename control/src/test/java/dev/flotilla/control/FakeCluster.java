@@ -9,7 +9,7 @@ import dev.flotilla.control.operations.ClusterOperations;
 import dev.flotilla.control.ring.Ring;
 import dev.flotilla.control.ring.RingGroup;
 import dev.flotilla.control.state.ClusterState;
-import dev.flotilla.control.state.Genesis;
+import dev.flotilla.control.state.InitialClusterState;
 import dev.flotilla.control.state.StateChange;
 import dev.flotilla.control.state.StateStore;
 import dev.flotilla.proto.admin.v1.AddMember;
@@ -91,7 +91,7 @@ public final class FakeCluster implements StateStore, NodeCalls {
     }
     views.add(new GroupView(META, GroupView.META, GroupKind.MVCC, members(0, nodes)));
     state =
-        new Genesis(
+        new InitialClusterState(
                 new Layout("test", Ring.table(ring, 1), views),
                 ring,
                 Settings.getDefaultInstance(),
@@ -134,7 +134,7 @@ public final class FakeCluster implements StateStore, NodeCalls {
             .put(
                 state.table().toBuilder()
                     .clearSlotOwners()
-                    .addAllSlotOwners(state.wantedSlots().owners())
+                    .addAllSlotOwners(state.desiredSlots().owners())
                     .build()));
   }
 

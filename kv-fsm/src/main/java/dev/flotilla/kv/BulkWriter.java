@@ -43,7 +43,7 @@ final class BulkWriter implements KvEngine.KvWrites {
     batchBytes += key.length + value.length + OVERHEAD_BYTES;
   }
 
-  void index(byte[] key, byte[] value) {
+  void putIndexEntry(byte[] key, byte[] value) {
     index.add(Map.entry(key, value));
     indexBytes += key.length + value.length + 2 * OVERHEAD_BYTES;
     if (indexBytes >= INDEX_BYTES) {

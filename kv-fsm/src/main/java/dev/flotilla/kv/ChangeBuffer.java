@@ -19,10 +19,10 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  */
 final class ChangeBuffer {
-  private static final int REVISION = 8;
-  private static final int KEY_LENGTH = 16;
-  private static final int VALUE_LENGTH = 20;
-  private static final int KEY = 24;
+  private static final int REVISION_OFFSET = 8;
+  private static final int KEY_LENGTH_OFFSET = 16;
+  private static final int VALUE_LENGTH_OFFSET = 20;
+  private static final int KEY_OFFSET = 24;
   private static final int TAG_SHIFT = 24;
 
   /** The storage, whose capacity is a power of two and doubles when needed. */
@@ -37,7 +37,7 @@ final class ChangeBuffer {
   }
 
   private static int sizeOf(int keyBytes, int valueBytes) {
-    return (KEY + keyBytes + valueBytes + Integer.BYTES + 7) & ~7;
+    return (KEY_OFFSET + keyBytes + valueBytes + Integer.BYTES + 7) & ~7;
   }
 
   long bytes() {
@@ -61,13 +61,13 @@ final class ChangeBuffer {
     }
     buffer
         .putLong(offset(end), index)
-        .putLong(offset(end + REVISION), revision)
-        .putInt(offset(end + KEY_LENGTH), tag << TAG_SHIFT | key.size())
-        .putInt(offset(end + VALUE_LENGTH), value == null ? -1 : value.size())
+        .putLong(offset(end + REVISION_OFFSET), revision)
+        .putInt(offset(end + KEY_LENGTH_OFFSET), tag << TAG_SHIFT | key.size())
+        .putInt(offset(end + VALUE_LENGTH_OFFSET), value == null ? -1 : value.size())
         .putInt(offset(end + size - Integer.BYTES), size);
-    write(end + KEY, key);
+    write(end + KEY_OFFSET, key);
     if (value != null) {
-      write(end + KEY + key.size(), value);
+      write(end + KEY_OFFSET + key.size(), value);
     }
     end += size;
   }
@@ -97,7 +97,8 @@ final class ChangeBuffer {
   }
 
   long next(long position) {
-    return position + sizeOf(keyLength(position), Math.max(0, intAt(position + VALUE_LENGTH)));
+    return position
+        + sizeOf(keyLength(position), Math.max(0, intAt(position + VALUE_LENGTH_OFFSET)));
   }
 
   private long previous(long position) {
@@ -109,37 +110,37 @@ final class ChangeBuffer {
   }
 
   long revision(long position) {
-    return buffer.getLong(offset(position + REVISION));
+    return buffer.getLong(offset(position + REVISION_OFFSET));
   }
 
   ByteString key(long position) {
-    return read(position + KEY, keyLength(position));
+    return read(position + KEY_OFFSET, keyLength(position));
   }
 
   int tag(long position) {
-    return intAt(position + KEY_LENGTH) >>> TAG_SHIFT;
+    return intAt(position + KEY_LENGTH_OFFSET) >>> TAG_SHIFT;
   }
 
   private int keyLength(long position) {
-    return intAt(position + KEY_LENGTH) & ((1 << TAG_SHIFT) - 1);
+    return intAt(position + KEY_LENGTH_OFFSET) & ((1 << TAG_SHIFT) - 1);
   }
 
   boolean hasValue(long position) {
-    return intAt(position + VALUE_LENGTH) >= 0;
+    return intAt(position + VALUE_LENGTH_OFFSET) >= 0;
   }
 
   @Nullable ByteString value(long position) {
-    int length = intAt(position + VALUE_LENGTH);
-    return length < 0 ? null : read(position + KEY + keyLength(position), length);
+    int length = intAt(position + VALUE_LENGTH_OFFSET);
+    return length < 0 ? null : read(position + KEY_OFFSET + keyLength(position), length);
   }
 
   private void write(long position, ByteString bytes) {
-    int room = buffer.capacity() - offset(position);
-    if (bytes.size() <= room) {
+    int beforeWrap = buffer.capacity() - offset(position);
+    if (bytes.size() <= beforeWrap) {
       bytes.copyTo(buffer.array(), offset(position));
     } else {
-      bytes.substring(0, room).copyTo(buffer.array(), offset(position));
-      bytes.substring(room).copyTo(buffer.array(), 0);
+      bytes.substring(0, beforeWrap).copyTo(buffer.array(), offset(position));
+      bytes.substring(beforeWrap).copyTo(buffer.array(), 0);
     }
   }
 

@@ -38,7 +38,7 @@ final class ChangeHistory {
   /**
    * The mask for the key's type number in a change's tag. The remaining bits are the flags below.
    */
-  private static final int TYPE = 0x0F;
+  private static final int TYPE_MASK = 0x0F;
 
   private static final int EXPIRED = 0x80;
   private static final int EVICTED = 0x40;
@@ -53,7 +53,7 @@ final class ChangeHistory {
   private static final int NOTE = 0x20;
 
   /** Marks a change that is followed by a note. */
-  private static final int NOTED = 0x10;
+  private static final int HAS_NOTE = 0x10;
 
   /**
    * Marks a change whose stored value is an id in {@link LargeValues}. The bit can be shared
@@ -72,7 +72,7 @@ final class ChangeHistory {
   private long oldest = 1;
 
   /** The flags for the change that is being stored. */
-  private int cause;
+  private int pendingFlags;
 
   /** The revision of the last change, for a note that may follow it. */
   private long lastRevision;
@@ -109,16 +109,16 @@ final class ChangeHistory {
    * Records that slots have migrated into this group. The marker is stored as a change of the empty
    * key, which no client can write.
    */
-  void mark(MovedIn arrival) {
+  void recordSlotArrival(MovedIn arrival) {
     add(ByteString.EMPTY, 0, arrival.toByteString(), 0);
   }
 
   void remove(byte[] recordKey, long revision, ValueType type) {
-    add(KeyCodec.userKey(recordKey), revision, null, type.getNumber() | cause);
+    add(KeyCodec.userKey(recordKey), revision, null, type.getNumber() | pendingFlags);
   }
 
   void expire(byte[] recordKey, DataRecord record) {
-    int reason = record.ownExpiryMillis() == record.expiresAtMillis() ? EXPIRED : EMPTIED;
+    int reason = record.keyExpiryMillis() == record.expiresAtMillis() ? EXPIRED : EMPTIED;
     add(KeyCodec.userKey(recordKey), record.revision(), null, record.type().getNumber() | reason);
     if (record.changeRevision() != record.revision()) {
       // An expiry is not assigned a revision, so it is reported at the revision after the key's
@@ -129,16 +129,20 @@ final class ChangeHistory {
 
   void put(byte[] recordKey, long revision, ByteString value) {
     if (maxBytes > 0 && LargeValues.isLarge(value)) {
-      ByteBuffer number = ByteBuffer.allocate(Long.BYTES).putLong(largeValues.add(value));
-      add(KeyCodec.userKey(recordKey), revision, ByteString.copyFrom(number.flip()), cause | LARGE);
+      ByteBuffer valueId = ByteBuffer.allocate(Long.BYTES).putLong(largeValues.add(value));
+      add(
+          KeyCodec.userKey(recordKey),
+          revision,
+          ByteString.copyFrom(valueId.flip()),
+          pendingFlags | LARGE);
     } else {
-      add(KeyCodec.userKey(recordKey), revision, value, cause);
+      add(KeyCodec.userKey(recordKey), revision, value, pendingFlags);
     }
   }
 
   /** Records a write to a typed key, whose value watchers never see. */
   void putTyped(byte[] recordKey, long revision, ValueType type) {
-    add(KeyCodec.userKey(recordKey), revision, ByteString.EMPTY, type.getNumber() | cause);
+    add(KeyCodec.userKey(recordKey), revision, ByteString.EMPTY, type.getNumber() | pendingFlags);
   }
 
   /**
@@ -146,7 +150,7 @@ final class ChangeHistory {
    * an import supplied the value's revision.
    */
   void raiseChangeRevision(byte[] recordKey, long changeRevision) {
-    if (cause == NOTED) {
+    if (pendingFlags == HAS_NOTE) {
       lastRevision = changeRevision;
     } else {
       add(KeyCodec.userKey(recordKey), changeRevision, ByteString.EMPTY, NOTE);
@@ -159,23 +163,23 @@ final class ChangeHistory {
    * @param store the write, which must change the key at most once
    */
   void withNote(byte[] recordKey, ByteString note, Runnable store) {
-    cause = NOTED;
+    pendingFlags = HAS_NOTE;
     lastRevision = 0;
     try {
       store.run();
     } finally {
-      cause = 0;
+      pendingFlags = 0;
     }
     add(KeyCodec.userKey(recordKey), lastRevision, note, NOTE);
   }
 
   /** Runs a removal, and flags the resulting change as an eviction. */
-  <T> T evicting(Supplier<T> remove) {
-    cause = EVICTED;
+  <T> T runAsEviction(Supplier<T> remove) {
+    pendingFlags = EVICTED;
     try {
       return remove.get();
     } finally {
-      cause = 0;
+      pendingFlags = 0;
     }
   }
 
@@ -194,7 +198,7 @@ final class ChangeHistory {
   }
 
   /** Returns a result with the newest and the oldest readable position. */
-  QueryResult.Builder state() {
+  QueryResult.Builder resultWithBounds() {
     return QueryResult.newBuilder()
         .setStatus(Status.STATUS_OK)
         .setRevision(index)
@@ -207,14 +211,16 @@ final class ChangeHistory {
    */
   QueryResult.Builder read(ReadEvents query) {
     if (query.getRevision() < oldest) {
-      return state().setStatus(Status.STATUS_COMPACTED);
+      return resultWithBounds().setStatus(Status.STATUS_COMPACTED);
     }
     EventPage page = page(query);
     // Report an undeliverable entry as compacted. Clients without type support surface that to
     // their user, but would silently retry any error.
     return page == null
-        ? state().setStatus(Status.STATUS_COMPACTED).setCompactRevision(query.getRevision() + 1)
-        : state().setEvents(page);
+        ? resultWithBounds()
+            .setStatus(Status.STATUS_COMPACTED)
+            .setCompactRevision(query.getRevision() + 1)
+        : resultWithBounds().setEvents(page);
   }
 
   /**
@@ -230,7 +236,7 @@ final class ChangeHistory {
     long entry = 0;
     int offset = 0;
     for (long at = changes.find(query.getRevision()); at < changes.end(); at = changes.next(at)) {
-      if (has(at, NOTE) && !query.getWithNotes()) {
+      if (hasFlag(at, NOTE) && !query.getWithNotes()) {
         // A skipped note does not advance the offset, so that offsets match those on replicas of
         // older releases.
         continue;
@@ -244,7 +250,8 @@ final class ChangeHistory {
         return endBefore(entry, offset, events, query.getRevision());
       }
       ByteString key = changes.key(at);
-      if (key.isEmpty() || (isWanted(at, query) && (interval == null || interval.contains(key)))) {
+      if (key.isEmpty()
+          || (matchesFilter(at, query) && (interval == null || interval.contains(key)))) {
         Event event = key.isEmpty() ? markerAt(at) : eventAt(at, key, query);
         if (event == null || (typeAt(at) != 0 && changes.hasValue(at) && !query.getKnowsTypes())) {
           return entry == query.getRevision()
@@ -272,21 +279,23 @@ final class ChangeHistory {
   }
 
   private int typeAt(long position) {
-    return changes.tag(position) & TYPE;
+    return changes.tag(position) & TYPE_MASK;
   }
 
-  private boolean has(long position, int bit) {
+  private boolean hasFlag(long position, int bit) {
     return (changes.tag(position) & bit) != 0;
   }
 
-  private boolean isWanted(long position, ReadEvents query) {
+  private boolean matchesFilter(long position, ReadEvents query) {
     return (query.getOmitTypes() & (1 << typeAt(position))) == 0
         && !(query.getOnlyRemovals() && changes.hasValue(position));
   }
 
   private @Nullable ByteString valueAt(long position) {
     ByteString stored = requireNonNull(changes.value(position));
-    return has(position, LARGE) ? largeValues.get(stored.asReadOnlyByteBuffer().getLong()) : stored;
+    return hasFlag(position, LARGE)
+        ? largeValues.get(stored.asReadOnlyByteBuffer().getLong())
+        : stored;
   }
 
   /**
@@ -299,7 +308,7 @@ final class ChangeHistory {
             .setModRevision(changes.index(position))
             .setVersion(changes.revision(position));
     Event.Builder event = Event.newBuilder();
-    if (has(position, NOTE)) {
+    if (hasFlag(position, NOTE)) {
       event.setNote(requireNonNull(changes.value(position)));
     } else if (!changes.hasValue(position)) {
       event.setType(Event.EventType.DELETE);
@@ -313,12 +322,12 @@ final class ChangeHistory {
     if (query.getKnowsTypes()) {
       event
           .setValueType(typeAt(position))
-          .setExpired(has(position, EXPIRED) && !changes.hasValue(position));
+          .setExpired(hasFlag(position, EXPIRED) && !changes.hasValue(position));
       boolean isEmptied = (changes.tag(position) & EMPTIED) == EMPTIED;
       event
           .setEmptied(isEmptied)
-          .setEvicted(has(position, EVICTED) && !isEmptied)
-          .setNoted(query.getWithNotes() && has(position, NOTED));
+          .setEvicted(hasFlag(position, EVICTED) && !isEmptied)
+          .setNoted(query.getWithNotes() && hasFlag(position, HAS_NOTE));
     }
     return event.setKv(kv).build();
   }

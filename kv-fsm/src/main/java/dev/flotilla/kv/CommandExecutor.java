@@ -19,8 +19,8 @@ import dev.flotilla.kv.record.RecordStore;
 import dev.flotilla.kv.state.ExecutedCommand;
 import dev.flotilla.kv.state.Messages;
 import dev.flotilla.kv.state.SessionTable;
-import dev.flotilla.kv.txn.AnchorSteps;
 import dev.flotilla.kv.txn.ParticipantSteps;
+import dev.flotilla.kv.txn.PrimarySteps;
 import dev.flotilla.proto.kv.v1.AssignSlots;
 import dev.flotilla.proto.kv.v1.Batch;
 import dev.flotilla.proto.kv.v1.Command;
@@ -63,7 +63,7 @@ final class CommandExecutor {
   private final SessionTable sessions;
   private final KeyValues keyValues;
   private final ParticipantSteps participantSteps;
-  private final AnchorSteps anchorSteps;
+  private final PrimarySteps primarySteps;
   private final IntentSteps intentSteps;
   private final RecordStore records;
   private final MoveExecutor moves;
@@ -73,7 +73,7 @@ final class CommandExecutor {
    * Whether sessions store a fingerprint (hash) of each command. False while replaying commands
    * migrated from storage format 1, which had none.
    */
-  private boolean fingerprints = true;
+  private boolean useFingerprints = true;
 
   CommandExecutor(
       KvEngine engine,
@@ -91,7 +91,7 @@ final class CommandExecutor {
     this.sessions = records.sessions();
     this.keyValues = keyValues;
     participantSteps = new ParticipantSteps(keyValues, records);
-    anchorSteps = new AnchorSteps(keyValues, records);
+    primarySteps = new PrimarySteps(keyValues, records);
     intentSteps = new IntentSteps(keyValues, records);
     this.records = records;
   }
@@ -110,8 +110,8 @@ final class CommandExecutor {
       if (step != null) {
         return moves.execute(step);
       }
-      QuotaCommand ofQuota = QuotaSteps.parse(bytes);
-      return ofQuota == null ? executeMigrated(bytes) : quotas.execute(ofQuota);
+      QuotaCommand quotaCommand = QuotaSteps.parse(bytes);
+      return quotaCommand == null ? executeMigrated(bytes) : quotas.execute(quotaCommand);
     }
     return command == null ? invalid("not a command") : execute(command, fromClient);
   }
@@ -121,9 +121,9 @@ final class CommandExecutor {
     if (migrated == null || migrated.getCommandsCount() == 0) {
       throw new IllegalStateException("the log holds a command of a later version; upgrade");
     }
-    fingerprints = false;
+    useFingerprints = false;
     migrated.getCommandsList().forEach(command -> execute(command, false));
-    fingerprints = true;
+    useFingerprints = true;
     return withEpoch(Status.STATUS_OK);
   }
 
@@ -136,19 +136,19 @@ final class CommandExecutor {
       case BATCH -> batch(command, command.getBatch());
       case PREPARE -> participantSteps.prepare(command.getPrepare());
       case COMMIT ->
-          anchorSteps.commit(
-              command.getCommit(), hasSession(command) ? new AnchorSession(command) : null);
+          primarySteps.commit(
+              command.getCommit(), hasSession(command) ? new PrimarySession(command) : null);
       case LARGE_STEP -> intentSteps.execute(command.getLargeStep());
       case RESOLVE -> resolve(command.getResolve());
-      case FORGET -> anchorSteps.forget(command.getForget());
-      case ABORT -> anchorSteps.abort(command.getAbort().getAttempt());
+      case FORGET -> primarySteps.forget(command.getForget());
+      case ABORT -> primarySteps.abort(command.getAbort().getAttempt());
       case CHECK, READ -> invalid("this operation exists only in a transaction");
       case ASSIGN_SLOTS ->
           fromClient ? invalid("clients may not assign slots") : assign(command.getAssignSlots());
       case RAISE_VALUE_LIMIT ->
           fromClient
               ? invalid("clients may not raise limits")
-              : raise(command.getRaiseValueLimit());
+              : raiseValueLimit(command.getRaiseValueLimit());
       case TICK -> {
         // The entry's timestamp has already advanced the clock.
         if (command.getTick().getBackgroundExpiry() && !fromClient) {
@@ -167,15 +167,15 @@ final class CommandExecutor {
   }
 
   private CommandResult resolve(Resolve resolve) {
-    CommandResult ofLocks = participantSteps.resolve(resolve);
-    if (ofLocks.getStatus() != Status.STATUS_OK) {
-      return ofLocks;
+    CommandResult lockResult = participantSteps.resolve(resolve);
+    if (lockResult.getStatus() != Status.STATUS_OK) {
+      return lockResult;
     }
     int before = records.intents().count();
     int done = IntentResolution.run(keyValues, records, resolve);
     long keys = (long) before - records.intents().count();
     if (resolve.getMaxRecords() >= TxnLimits.HEAVY_STEP_RECORDS && done < resolve.getLocksCount()) {
-      state.resolveThrottle().noteCoordinator(state.clockMillis());
+      state.resolveThrottle().recordCoordinatorStep(state.clockMillis());
     }
     if (keys > 0) {
       long now = state.clockMillis();
@@ -187,17 +187,17 @@ final class CommandExecutor {
               now);
     }
     return done == resolve.getLocksCount()
-        ? ofLocks
+        ? lockResult
         : CommandResult.newBuilder().setStatus(Status.STATUS_IN_PROGRESS).setNumber(done).build();
   }
 
   private CommandResult write(KeyOperation operation, Command command) {
     return switch (check(operation, command)) {
       case Refused refused -> refused.answer();
-      case Locked locked -> meet(locked.lock(), command);
+      case Locked locked -> onLockConflict(locked.lock(), command);
       case Accepted accepted ->
           hasSession(command)
-              ? once(
+              ? executeOnce(
                   command,
                   accepted.slot(),
                   () -> keyValues.execute(operation, command, accepted.slot(), false).encode())
@@ -215,22 +215,22 @@ final class CommandExecutor {
       return invalid("the batch's slot or size is out of range");
     }
     if (!state.serves(batch.getSessionSlot())) {
-      return keyValues.refusal(slot);
+      return keyValues.notServedResult(slot);
     }
     return hasSession(command)
-        ? once(command, slot, () -> applyAll(batch))
+        ? executeOnce(command, slot, () -> applyAll(batch))
         : BatchResult.toProto(applyAll(batch));
   }
 
   private byte[] applyAll(Batch batch) {
     BatchResult results = new BatchResult(batch.getCommandsCount());
     Set<ByteString> newKeys = NewKeys.of(batch, state);
-    engine.willRead(() -> state.summaries().without(LikelyReads.of(batch, newKeys)));
+    engine.prefetch(() -> state.summaries().withoutSummary(LikelyReads.of(batch, newKeys)));
     for (Command command : batch.getCommandsList()) {
       KeyOperation operation = KeyOperations.of(command);
       results.add(
           operation != null
-                  && operation.description().fitsBatch(command)
+                  && operation.description().isAllowedInBatch(command)
                   && check(operation, command) instanceof Accepted(int slot, ByteString key)
               ? keyValues.execute(operation, command, slot, newKeys.remove(key))
               : null);
@@ -239,21 +239,21 @@ final class CommandExecutor {
   }
 
   /** The outcome of the checks on a write that precede deduplication. */
-  private sealed interface Write {}
+  private sealed interface CheckResult {}
 
-  private record Accepted(int slot, ByteString key) implements Write {}
+  private record Accepted(int slot, ByteString key) implements CheckResult {}
 
-  private record Locked(KeyLock lock) implements Write {}
+  private record Locked(KeyLock lock) implements CheckResult {}
 
-  private record Refused(CommandResult answer) implements Write {
+  private record Refused(CommandResult answer) implements CheckResult {
     Refused(String reason) {
       this(invalid(reason));
     }
   }
 
-  private Write check(KeyOperation operation, Command command) {
+  private CheckResult check(KeyOperation operation, Command command) {
     ByteString key = operation.description().key(command);
-    String problem = OperationChecks.ofForm(operation, command, key);
+    String problem = OperationChecks.validateFields(operation, command, key);
     if (problem != null) {
       return new Refused(problem);
     }
@@ -263,13 +263,13 @@ final class CommandExecutor {
     int slot = Slots.of(key.toByteArray());
     state.countRequest(slot);
     if (!state.serves(slot)) {
-      return new Refused(keyValues.refusal(slot));
+      return new Refused(keyValues.notServedResult(slot));
     }
-    problem = OperationChecks.ofLimits(operation, command, key, state.slotTable().settings());
+    problem = OperationChecks.validateLimits(operation, command, key, state.slotTable().settings());
     if (problem != null) {
       return new Refused(problem);
     }
-    KeyLock lock = state.locks().on(slot, key);
+    KeyLock lock = state.locks().findLock(slot, key);
     return lock == null ? new Accepted(slot, key) : new Locked(lock);
   }
 
@@ -277,10 +277,11 @@ final class CommandExecutor {
    * Handles a write to a locked key. A retry of a write that was applied before the lock was taken
    * gets its stored result and need not wait.
    */
-  private CommandResult meet(KeyLock lock, Command command) {
-    CommandResult earlier = hasSession(command) ? earlier(command, lock.lock().getSlot()) : null;
-    return earlier != null
-        ? earlier
+  private CommandResult onLockConflict(KeyLock lock, Command command) {
+    CommandResult stored =
+        hasSession(command) ? storedResult(command, lock.lock().getSlot()) : null;
+    return stored != null
+        ? stored
         : withEpoch(Status.STATUS_SLOT_MOVING).toBuilder().setLocked(lock.toProto()).build();
   }
 
@@ -288,23 +289,23 @@ final class CommandExecutor {
    * Deduplicates a transaction's commit through the client's session in the primary slot of the
    * two-phase commit (the "anchor" on the wire).
    */
-  private final class AnchorSession implements AnchorSteps.Answers {
+  private final class PrimarySession implements PrimarySteps.SessionEntry {
     private final Command command;
-    private final int anchor;
+    private final int primarySlot;
 
-    AnchorSession(Command command) {
+    PrimarySession(Command command) {
       this.command = command;
-      anchor = command.getCommit().getAttempt().getAnchorSlot();
+      primarySlot = command.getCommit().getAttempt().getAnchorSlot();
     }
 
     @Override
-    public @Nullable CommandResult earlier() {
-      return CommandExecutor.this.earlier(command, anchor);
+    public @Nullable CommandResult previousResponse() {
+      return CommandExecutor.this.storedResult(command, primarySlot);
     }
 
     @Override
-    public void remember(CommandResult answer) {
-      sessions.once(numbered(command, anchor), () -> TxnAnswer.encode(answer));
+    public void storeResponse(CommandResult answer) {
+      sessions.executeOnce(toNumberedCommand(command, primarySlot), () -> TxnAnswer.encode(answer));
     }
   }
 
@@ -312,34 +313,36 @@ final class CommandExecutor {
     return command.getClientIdHigh() != 0 || command.getClientIdLow() != 0;
   }
 
-  private CommandResult once(Command command, int slot, Supplier<byte[]> effect) {
-    return result(command, sessions.once(numbered(command, slot), effect));
+  private CommandResult executeOnce(Command command, int slot, Supplier<byte[]> effect) {
+    return result(command, sessions.executeOnce(toNumberedCommand(command, slot), effect));
   }
 
-  private @Nullable CommandResult earlier(Command command, int slot) {
-    SessionTable.Answer answer = sessions.earlier(numbered(command, slot));
+  private @Nullable CommandResult storedResult(Command command, int slot) {
+    SessionTable.Answer answer = sessions.findPrevious(toNumberedCommand(command, slot));
     return answer == null ? null : result(command, answer);
   }
 
-  private SessionTable.NumberedCommand numbered(Command command, int slot) {
+  private SessionTable.NumberedCommand toNumberedCommand(Command command, int slot) {
     return new SessionTable.NumberedCommand(
         KeyCodec.session(slot, command.getClientIdHigh(), command.getClientIdLow()),
         command.getSeq(),
         command.getAckedBelow(),
-        fingerprints ? CommandFingerprint.of(command) : ExecutedCommand.NO_FINGERPRINT);
+        useFingerprints ? CommandFingerprint.of(command) : ExecutedCommand.NO_FINGERPRINT);
   }
 
   private static CommandResult result(Command command, SessionTable.Answer answer) {
     return switch (answer) {
       // Also compare the kind of command, because fingerprints can collide, and sessions from
       // storage format 1 match every command.
-      case SessionTable.Given given
-          when BatchResult.isOfBatch(given.bytes()) != command.hasBatch()
-              || TxnAnswer.isOfTransaction(given.bytes()) != command.hasCommit() ->
+      case SessionTable.Completed stored
+          when BatchResult.isBatchResult(stored.bytes()) != command.hasBatch()
+              || TxnAnswer.isTransactionResult(stored.bytes()) != command.hasCommit() ->
           invalid("this client has sent another command with the number " + command.getSeq());
-      case SessionTable.Given given when command.hasCommit() -> TxnAnswer.decode(given.bytes());
-      case SessionTable.Given given when command.hasBatch() -> BatchResult.toProto(given.bytes());
-      case SessionTable.Given given -> KeyResult.decode(given.bytes()).toProto();
+      case SessionTable.Completed stored when command.hasCommit() ->
+          TxnAnswer.decode(stored.bytes());
+      case SessionTable.Completed stored when command.hasBatch() ->
+          BatchResult.toProto(stored.bytes());
+      case SessionTable.Completed stored -> KeyResult.decode(stored.bytes()).toProto();
       case SessionTable.Expired _ ->
           CommandResult.newBuilder().setStatus(Status.STATUS_SESSION_EXPIRED).build();
       case SessionTable.Invalid invalid -> invalid(invalid.reason());
@@ -355,7 +358,7 @@ final class CommandExecutor {
       return invalid("the epoch must follow " + table.epoch());
     }
     if (assign.getEpoch() > table.epoch()) {
-      OwnedSlots assigned = assigned(assign, table.settings());
+      OwnedSlots assigned = parseAssignment(assign, table.settings());
       if (assigned == null) {
         return invalid("the slot ranges or settings are out of range");
       }
@@ -364,7 +367,7 @@ final class CommandExecutor {
     return withEpoch(Status.STATUS_OK);
   }
 
-  private CommandResult raise(RaiseValueLimit raise) {
+  private CommandResult raiseValueLimit(RaiseValueLimit raise) {
     OwnedSlots table = state.slotTable();
     if (table.epoch() == 0) {
       // The first slot assignment would overwrite the raised limit.
@@ -373,7 +376,7 @@ final class CommandExecutor {
     if (Integer.compareUnsigned(raise.getMaxValueBytes(), ValueLimits.MAX_BYTES) > 0) {
       return invalid("the limit is out of range");
     }
-    state.assign(table.with(table.settings().withValuesOf(raise.getMaxValueBytes())));
+    state.assign(table.with(table.settings().withValueLimitAtLeast(raise.getMaxValueBytes())));
     return withEpoch(Status.STATUS_OK);
   }
 
@@ -385,7 +388,7 @@ final class CommandExecutor {
     return CommandResult.newBuilder().setStatus(Status.STATUS_INVALID).setMessage(message).build();
   }
 
-  private static @Nullable OwnedSlots assigned(AssignSlots assign, KvSettings current) {
+  private static @Nullable OwnedSlots parseAssignment(AssignSlots assign, KvSettings current) {
     try {
       List<SlotRange> ranges = new ArrayList<>(assign.getRangesCount());
       for (dev.flotilla.proto.kv.v1.SlotRange range : assign.getRangesList()) {

@@ -43,7 +43,7 @@ public final class CutDecisions {
     return true;
   }
 
-  boolean commits(Attempt attempt, SlotLock lock) {
+  boolean isCommitted(Attempt attempt, SlotLock lock) {
     return committed.getOrDefault(attempt, Set.of()).contains(lock);
   }
 }

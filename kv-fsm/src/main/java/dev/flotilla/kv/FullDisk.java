@@ -26,7 +26,7 @@ final class FullDisk {
             || command.hasResolve()
             || command.hasForget()
             || command.hasAbort()
-            || isStepOf(command, FullDisk::storesNothing)
+            || isTransactionStepWithOnly(command, FullDisk::storesNothing)
             || (command.getOpCase() == Command.OpCase.OP_NOT_SET
                 && (MoveExecutor.freesSpace(bytes) || QuotaSteps.parse(bytes) != null)));
   }
@@ -40,7 +40,7 @@ final class FullDisk {
     Command command = Messages.parse(Command.parser(), bytes);
     return command != null
         && (changesOnlyExpiry(command)
-            || isStepOf(
+            || isTransactionStepWithOnly(
                 command, op -> storesNothing(op) || changesOnlyExpiry(op) || op.getMakesRoom()));
   }
 
@@ -48,12 +48,12 @@ final class FullDisk {
     return CommandOperation.of(command).changesOnlyExpiry();
   }
 
-  private static boolean isStepOf(Command step, Predicate<Command> allOperations) {
+  private static boolean isTransactionStepWithOnly(Command step, Predicate<Command> allOperations) {
     return (step.hasPrepare() || step.hasCommit() || step.hasLargeStep())
-        && CommandOperation.of(step).inner(step).stream().allMatch(allOperations);
+        && CommandOperation.of(step).nestedCommands(step).stream().allMatch(allOperations);
   }
 
   private static boolean storesNothing(Command op) {
-    return op.hasDelete() || CommandOperation.of(op).onlyReads();
+    return op.hasDelete() || CommandOperation.of(op).isReadOnly();
   }
 }

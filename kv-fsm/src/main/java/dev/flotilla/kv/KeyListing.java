@@ -75,14 +75,14 @@ final class KeyListing {
    * The keys of expired records, including all those in this page, or null if each record must be
    * read to check its expiry.
    */
-  private @Nullable Set<ByteString> due;
+  private @Nullable Set<ByteString> expired;
 
   private int skippedKeys;
   private long nameBytes;
   private boolean truncated;
   private long pageBytes;
   private long readBytes;
-  private ValueType typeMet = ValueType.VALUE_TYPE_STRING;
+  private ValueType lastType = ValueType.VALUE_TYPE_STRING;
 
   KeyListing(KvEngine engine, KvState state, RecordStore records, Query query, long nowMillis) {
     this.engine = engine;
@@ -91,15 +91,15 @@ final class KeyListing {
     this.nowMillis = nowMillis;
     this.query = query;
     this.list = query.getList();
-    ByteString wanted = list.getInfix();
+    ByteString requestedInfix = list.getInfix();
     this.infix =
-        wanted
-            .substring(0, Math.min(wanted.size(), MAX_INFIX_BYTES))
+        requestedInfix
+            .substring(0, Math.min(requestedInfix.size(), MAX_INFIX_BYTES))
             .toString(StandardCharsets.ISO_8859_1);
     this.range = new KeyInterval(list.getFrom(), list.getTo().isEmpty() ? null : list.getTo());
     this.result =
         QueryExecutor.result(state, Status.STATUS_OK, nowMillis)
-            .setFrozen(state.transfers().frozen());
+            .setFrozen(state.transfers().hasSlotsInHandover());
   }
 
   QueryResult run() {
@@ -112,7 +112,7 @@ final class KeyListing {
     ByteString end = range.end();
     engine.scan(
         KeyCodec.ordered(range.start()),
-        end == null ? RecordKeys.afterArea(KeyCodec.ORDERED) : KeyCodec.ordered(end),
+        end == null ? RecordKeys.afterArea(KeyCodec.ORDERED_INDEX) : KeyCodec.ordered(end),
         (key, _) -> collect(key));
     int count = truncated ? names.size() - 1 : names.size();
     KeyLock lock = firstLock(truncated ? names.getLast() : end);
@@ -121,7 +121,7 @@ final class KeyListing {
             ? null
             : records
                 .intents()
-                .firstWrite(
+                .firstWriteLock(
                     range.start(),
                     truncated ? names.getLast() : end,
                     names.subList(0, count),
@@ -134,29 +134,32 @@ final class KeyListing {
       KeyInterval page = new KeyInterval(names.getFirst(), KeyInterval.after(names.get(count - 1)));
       result.setMessagesPerDelete(state.watches().messagesPerDelete(page, nowMillis));
     }
-    due = list.getNamesOnly() && query.getKnowsTypes() ? dueRecords(count) : null;
+    expired = list.getNamesOnly() && query.getKnowsTypes() ? expiredRecords(count) : null;
     for (int i = 0; i < count; i++) {
       if (lock != null && RangeOrder.BYTES.compare(names.get(i), lock.key()) >= 0) {
         break;
       }
-      if (due == null && i == SAMPLE_KEYS && readBytes <= SAMPLE_KEYS * LikelyReads.MAX_BYTES) {
-        engine.willRead(() -> state.summaries().without(likelyReads(count)));
+      if (expired == null && i == SAMPLE_KEYS && readBytes <= SAMPLE_KEYS * LikelyReads.MAX_BYTES) {
+        engine.prefetch(() -> state.summaries().withoutSummary(keysToPrefetch(count)));
       }
       if (!add(names.get(i))) {
         return result.setNextKey(names.get(i)).build();
       }
-      if (typeMet != ValueType.VALUE_TYPE_STRING && !query.getKnowsTypes()) {
-        result.clearKeys().setType(typeMet);
+      if (lastType != ValueType.VALUE_TYPE_STRING && !query.getKnowsTypes()) {
+        result.clearKeys().setType(lastType);
         return invalid(
             "a key in the range holds a Redis "
-                + ValueTypes.name(typeMet)
+                + ValueTypes.name(lastType)
                 + ", which this client cannot list; update the client jar");
       }
     }
     if (lock != null) {
       return result.getKeysCount() > 0
           ? result.setNextKey(lock.key()).build()
-          : result.setStatus(Status.STATUS_SLOT_MOVING).setLocked(met(state, lock)).build();
+          : result
+              .setStatus(Status.STATUS_SLOT_MOVING)
+              .setLocked(describeBlockingLock(state, lock))
+              .build();
     }
     return truncated ? result.setNextKey(names.getLast()).build() : result.build();
   }
@@ -167,10 +170,10 @@ final class KeyListing {
    * have newer locks whose transactions have committed, so the slot's current revision is reported
    * instead of this lock's number.
    */
-  static LockedKey.Builder met(KvState state, KeyLock lock) {
-    LockedKey.Builder met = lock.toProto().toBuilder();
-    met.getLockBuilder().setNumber(state.revision(lock.lock().getSlot()));
-    return met;
+  static LockedKey.Builder describeBlockingLock(KvState state, KeyLock lock) {
+    LockedKey.Builder lockedKey = lock.toProto().toBuilder();
+    lockedKey.getLockBuilder().setNumber(state.revision(lock.lock().getSlot()));
+    return lockedKey;
   }
 
   /**
@@ -180,11 +183,12 @@ final class KeyListing {
    * @param end the exclusive end of the page, or null if unbounded
    */
   private @Nullable KeyLock firstLock(@Nullable ByteString end) {
-    for (KeyLock lock : state.locks().from(range.start())) {
+    for (KeyLock lock : state.locks().locksFrom(range.start())) {
       if (end != null && RangeOrder.BYTES.compare(lock.key(), end) >= 0) {
         break;
       }
-      if (state.serves(lock.lock().getSlot()) && QueryExecutor.waitsFor(lock, query, nowMillis)) {
+      if (state.serves(lock.lock().getSlot())
+          && QueryExecutor.mustWaitFor(lock, query, nowMillis)) {
         return lock;
       }
     }
@@ -195,17 +199,17 @@ final class KeyListing {
    * Returns the keys of expired records from the expiry index, or null if there are so many that
    * reading the page's records is cheaper.
    */
-  private @Nullable Set<ByteString> dueRecords(int pageKeys) {
-    java.util.List<ExpiryIndex.Due> entries = records.expiry().due(nowMillis, pageKeys);
+  private @Nullable Set<ByteString> expiredRecords(int pageKeys) {
+    java.util.List<ExpiryIndex.DueEntry> entries = records.expiry().due(nowMillis, pageKeys);
     if (entries.size() == pageKeys) {
-      return pageKeys > 0 && backlogIsElsewhere() ? Set.of() : null;
+      return pageKeys > 0 && hasNoExpiredKeysInPage() ? Set.of() : null;
     }
     return entries.stream()
         .map(entry -> UnsafeByteOperations.unsafeWrap(entry.recordKey()))
         .collect(Collectors.toSet());
   }
 
-  private boolean backlogIsElsewhere() {
+  private boolean hasNoExpiredKeysInPage() {
     byte[] first = KeyCodec.data(names.getFirst());
     byte[] last = KeyCodec.data(names.getLast());
     return state.counters().due().noneDueBetween(first, last, records.expiry(), nowMillis);
@@ -217,13 +221,13 @@ final class KeyListing {
    * from the expiry index.
    */
   private boolean isKnownToBeLive(int slot, ByteString name, byte[] recordKey) {
-    return due != null
-        && !due.contains(UnsafeByteOperations.unsafeWrap(recordKey))
-        && !state.deferred().has(slot)
-        && state.locks().on(slot, name) == null;
+    return expired != null
+        && !expired.contains(UnsafeByteOperations.unsafeWrap(recordKey))
+        && !state.deferredExpiry().has(slot)
+        && state.locks().findLock(slot, name) == null;
   }
 
-  private java.util.List<byte[]> likelyReads(int count) {
+  private java.util.List<byte[]> keysToPrefetch(int count) {
     long fitting = (long) SAMPLE_KEYS * list.getMaxBytes() / Math.max(1, pageBytes);
     return names.subList(SAMPLE_KEYS, Math.clamp(fitting, SAMPLE_KEYS, count)).stream()
         .map(KeyCodec::data)
@@ -238,7 +242,7 @@ final class KeyListing {
     if (!hasInfix(key) && ++skippedKeys <= MAX_SKIPPED_KEYS) {
       return true;
     }
-    ByteString name = KeyCodec.orderedKey(key);
+    ByteString name = KeyCodec.userKeyOfOrdered(key);
     names.add(name);
     nameBytes += name.size();
     truncated =
@@ -276,7 +280,7 @@ final class KeyListing {
     if (record == null) {
       throw new IllegalStateException("the index names a key that is not there");
     }
-    readBytes += record.start().length;
+    readBytes += record.loadedBytes().length;
     if (!record.isLive(nowMillis) && !records.intents().suspendsExpiry(slot, name)) {
       return true;
     }
@@ -285,15 +289,15 @@ final class KeyListing {
     if (result.getKeysCount() > 0 && pageBytes > list.getMaxBytes()) {
       return false;
     }
-    typeMet = record.type();
-    readBytes += record.isTyped() && record.unread() != null ? record.valueBytes() : 0;
+    lastType = record.type();
+    readBytes += record.isCollection() && record.lazyRecord() != null ? record.valueBytes() : 0;
     result.addKeys(describe(name, record, withValue));
     return true;
   }
 
   static boolean showsValue(List list, DataRecord record) {
     return list.getMaxValueBytes() != 0
-        && !record.isTyped()
+        && !record.isCollection()
         && Integer.compareUnsigned(record.valueBytes(), list.getMaxValueBytes()) <= 0;
   }
 
@@ -303,9 +307,9 @@ final class KeyListing {
             .setKey(name)
             .setRevision(record.revision())
             .setType(record.type())
-            .setSizeBytes(record.isTyped() ? 0 : record.valueBytes())
+            .setSizeBytes(record.isCollection() ? 0 : record.valueBytes())
             .setExpiresAtMillis(record.expiresAtMillis());
-    if (record.isTyped()) {
+    if (record.isCollection()) {
       key.setCollectionBytes(name.size() + record.contentBytes());
     }
     if (withValue) {

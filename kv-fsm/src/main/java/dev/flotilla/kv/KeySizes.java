@@ -31,25 +31,25 @@ final class KeySizes {
   private static final int RECORDS_PER_SEEK = 8;
 
   private static final int MAX_READ_BYTES = 4 << 20;
-  private static final int MAX_FOLDERS_BYTES = 64 << 10;
+  private static final int MAX_PREFIX_SUMS_BYTES = 64 << 10;
 
   /** The approximate size of a prefix's entry in the response, excluding its name. */
-  private static final int FOLDER_BYTES = 16;
+  private static final int PREFIX_SUM_OVERHEAD_BYTES = 16;
 
-  private static final int MAX_LARGEST = 100;
+  private static final int MAX_LARGEST_KEYS = 100;
 
   private final KvEngine engine;
   private final KvState state;
   private final SizeStep step;
   private final long nowMillis;
   private final SizeSums.Builder sums = SizeSums.newBuilder();
-  private final Map<ByteString, FolderSum.Builder> folders = new LinkedHashMap<>();
+  private final Map<ByteString, FolderSum.Builder> prefixSums = new LinkedHashMap<>();
   private final Queue<SizedKey> largest =
       new PriorityQueue<>(Comparator.comparingLong(SizedKey::getBytes));
   private long largerThan;
   private int records;
   private long readBytes;
-  private int foldersBytes;
+  private int prefixSumsBytes;
 
   KeySizes(KvEngine engine, KvState state, SizeStep step, long nowMillis) {
     this.engine = engine;
@@ -65,18 +65,18 @@ final class KeySizes {
       return result.setStatus(Status.STATUS_INVALID).setMessage("not a step of sizes").build();
     }
     if (!state.serves(step.getSlots(0))) {
-      return result.setStatus(state.refusal(step.getSlots(0))).build();
+      return result.setStatus(state.notServedStatus(step.getSlots(0))).build();
     }
     engine.scanSeries(this::readSlots);
-    folders.forEach((name, sum) -> sums.addFolders(sum.setName(name)));
-    return result.setSizes(sums.addAllLargest(largest).setRequests(state.requests())).build();
+    prefixSums.forEach((name, sum) -> sums.addFolders(sum.setName(name)));
+    return result.setSizes(sums.addAllLargest(largest).setRequests(state.requestCount())).build();
   }
 
   private boolean isValid() {
     return step.getSlotsCount() > 0
         && step.getSlotsList().stream().allMatch(slot -> slot >= 0 && slot < Slots.COUNT)
         && step.getPrefixBytes() >= 0
-        && Integer.compareUnsigned(step.getLargest(), MAX_LARGEST) <= 0;
+        && Integer.compareUnsigned(step.getLargest(), MAX_LARGEST_KEYS) <= 0;
   }
 
   private void readSlots() {
@@ -105,7 +105,7 @@ final class KeySizes {
   private boolean isFull() {
     return records >= MAX_RECORDS
         || readBytes >= MAX_READ_BYTES
-        || foldersBytes >= MAX_FOLDERS_BYTES;
+        || prefixSumsBytes >= MAX_PREFIX_SUMS_BYTES;
   }
 
   private boolean visit(byte[] recordKey, byte[] value) {
@@ -125,10 +125,10 @@ final class KeySizes {
 
   private void count(ByteString key, DataRecord record) {
     long bytes = key.size() + record.contentBytes();
-    FolderSum.Builder folder = folders.computeIfAbsent(folderOf(key), this::newFolder);
-    folder.setKeys(folder.getKeys() + 1).setBytes(folder.getBytes() + bytes);
-    if (record.ownExpiryMillis() != 0) {
-      folder.setKeysWithTtl(folder.getKeysWithTtl() + 1);
+    FolderSum.Builder prefixSum = prefixSums.computeIfAbsent(prefixOf(key), this::newPrefixSum);
+    prefixSum.setKeys(prefixSum.getKeys() + 1).setBytes(prefixSum.getBytes() + bytes);
+    if (record.keyExpiryMillis() != 0) {
+      prefixSum.setKeysWithTtl(prefixSum.getKeysWithTtl() + 1);
     }
     if (bytes > largerThan && step.getLargest() > 0) {
       largest.add(SizedKey.newBuilder().setKey(key).setType(record.type()).setBytes(bytes).build());
@@ -139,12 +139,12 @@ final class KeySizes {
     }
   }
 
-  private FolderSum.Builder newFolder(ByteString name) {
-    foldersBytes += FOLDER_BYTES + name.size();
+  private FolderSum.Builder newPrefixSum(ByteString name) {
+    prefixSumsBytes += PREFIX_SUM_OVERHEAD_BYTES + name.size();
     return FolderSum.newBuilder();
   }
 
-  private ByteString folderOf(ByteString key) {
+  private ByteString prefixOf(ByteString key) {
     int start = Math.min(step.getPrefixBytes(), key.size());
     int end = start;
     for (int at = start, found = 0; at < key.size() && found < step.getDepth(); at++) {

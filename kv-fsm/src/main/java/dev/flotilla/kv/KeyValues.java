@@ -11,7 +11,7 @@ import dev.flotilla.kv.quota.QuotaLedger;
 import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.RecordStore;
-import dev.flotilla.kv.txn.Claims;
+import dev.flotilla.kv.txn.ReservationTable;
 import dev.flotilla.kv.txn.TxnGroup;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
@@ -45,10 +45,10 @@ final class KeyValues implements TxnGroup {
         new KeyState(
             isNew ? null : records.data(key), state.revision(slot) + 1, state.clockMillis());
     Evaluation evaluation = operation.evaluate(command, before);
-    QuotaRule full = state.quotas().judging(command, key);
-    if (full != null && addsBytes(key, before, evaluation.write())) {
-      state.quotas().countRefusals(full.getPrefix(), 1);
-      return KeyResult.overQuota(full.getPrefix());
+    QuotaRule fullQuota = state.quotas().fullQuotaFor(command, key);
+    if (fullQuota != null && addsBytes(key, before, evaluation.write())) {
+      state.quotas().countRefusals(fullQuota.getPrefix(), 1);
+      return KeyResult.overQuota(fullQuota.getPrefix());
     }
     if (command.getNote().isEmpty() || evaluation.result().code() != KeyResult.Code.OK) {
       store(slot, key, before, evaluation.write());
@@ -66,7 +66,7 @@ final class KeyValues implements TxnGroup {
   /** Executes a delete, and reports it to watchers as an eviction. */
   CommandResult evict(Command delete, int slot) {
     KeyOperation operation = Objects.requireNonNull(KeyOperations.of(delete));
-    return state.history().evicting(() -> execute(operation, delete, slot, false)).toProto();
+    return state.history().runAsEviction(() -> execute(operation, delete, slot, false)).toProto();
   }
 
   @Override
@@ -90,7 +90,7 @@ final class KeyValues implements TxnGroup {
       state.history().expire(key, stored);
     }
     records.replaceKey(key, stored, record);
-    if (!write.isEvent()) {
+    if (!write.notifiesWatchers()) {
       if (record != null) {
         state.history().raiseChangeRevision(key, record.changeRevision());
       }
@@ -98,7 +98,7 @@ final class KeyValues implements TxnGroup {
     }
     if (record == null) {
       state.history().remove(key, write.slotRevision(), Objects.requireNonNull(stored).type());
-    } else if (record.isTyped()) {
+    } else if (record.isCollection()) {
       state.history().putTyped(key, record.revision(), record.type());
     } else {
       state.history().put(key, record.revision(), record.value());
@@ -119,9 +119,9 @@ final class KeyValues implements TxnGroup {
   }
 
   @Override
-  public CommandResult refusal(int slot) {
+  public CommandResult notServedResult(int slot) {
     return CommandResult.newBuilder()
-        .setStatus(state.refusal(slot))
+        .setStatus(state.notServedStatus(slot))
         .setEpoch(state.slotTable().epoch())
         .build();
   }
@@ -142,8 +142,8 @@ final class KeyValues implements TxnGroup {
   }
 
   @Override
-  public Claims claims() {
-    return state.claims();
+  public ReservationTable reservations() {
+    return state.reservations();
   }
 
   @Override
@@ -152,12 +152,12 @@ final class KeyValues implements TxnGroup {
   }
 
   @Override
-  public @Nullable String problem(Command command) {
+  public @Nullable String validate(Command command) {
     KeyOperation write = KeyOperations.of(command);
     ByteString key = CommandOperation.of(command).key(command);
-    String problem = OperationChecks.ofForm(write, command, key);
+    String problem = OperationChecks.validateFields(write, command, key);
     return problem != null
         ? problem
-        : OperationChecks.ofLimits(write, command, key, state.slotTable().settings());
+        : OperationChecks.validateLimits(write, command, key, state.slotTable().settings());
   }
 }

@@ -91,7 +91,7 @@ public final class KvBulkLoad implements AutoCloseable {
       Deduplicator unique =
           new Deduplicator(
               (key, value) -> {
-                KvRestore.account(key, value, state, indexed);
+                KvRestore.accountFor(key, value, state, indexed);
                 writer.put(key, value.bytes());
               },
               duplicates);

@@ -46,7 +46,7 @@ public final class KvCopy {
   }
 
   /** Returns the slots that the group owns, including frozen ones. */
-  public BitSet owned() {
+  public BitSet ownedSlots() {
     BitSet owned = new BitSet();
     state.slotTable().forEachOwned(owned::set);
     return owned;
@@ -59,8 +59,8 @@ public final class KvCopy {
   /**
    * Returns the slots for which the group has all records, as of some point in each slot's history.
    */
-  public BitSet complete() {
-    BitSet complete = owned();
+  public BitSet completeSlots() {
+    BitSet complete = ownedSlots();
     Transfers moves = state.transfers();
     if (moves.incoming().phase() == Phase.READY) {
       complete.or(moves.incoming().slots());
@@ -72,7 +72,7 @@ public final class KvCopy {
   }
 
   /** Returns the slots that are waiting for an outgoing move to commit or abort. */
-  public BitSet frozen() {
+  public BitSet frozenSlots() {
     Transfer outgoing = state.transfers().outgoing();
     return outgoing.phase() == Phase.FROZEN ? (BitSet) outgoing.slots().clone() : new BitSet();
   }
@@ -81,7 +81,7 @@ public final class KvCopy {
   boolean isSettled() {
     return state.transfers().outgoing().slots().isEmpty()
         && state.transfers().incoming().slots().isEmpty()
-        && !state.deferred().canResume();
+        && !state.deferredExpiry().canResume();
   }
 
   /**
@@ -97,10 +97,10 @@ public final class KvCopy {
    * Returns the maximum of the applied index, the slot table's epoch and the revisions of the
    * complete slots.
    */
-  public long highestNumber() {
+  public long highestCounter() {
     return LongStream.concat(
             LongStream.of(state.applied().index(), epoch()),
-            complete().stream().mapToLong(this::revisionOf))
+            completeSlots().stream().mapToLong(this::revisionOf))
         .max()
         .orElseThrow();
   }
@@ -157,8 +157,8 @@ public final class KvCopy {
         (key, value) -> {
           RecordKind kind = RecordKind.of(key);
           if (kind.countedKeys() > 0) {
-            Sizes own = new Sizes(KeyCodec.userKeyBytes(key), kind.parse(value).valueBytes());
-            largest[0] = largest[0].max(own);
+            Sizes sizes = new Sizes(KeyCodec.userKeyBytes(key), kind.parse(value).valueBytes());
+            largest[0] = largest[0].max(sizes);
           }
           return true;
         });
@@ -188,7 +188,7 @@ public final class KvCopy {
   }
 
   /** Returns the number of stored keys that expire at or before the given time. */
-  public long expiredBy(long millis) {
+  public long countExpiredBy(long millis) {
     long[] count = {0};
     int recordAt = RecordKeys.expiry(0, EMPTY).length;
     engine.scan(

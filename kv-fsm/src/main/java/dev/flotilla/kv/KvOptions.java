@@ -9,26 +9,26 @@ import java.util.function.IntSupplier;
  * KvStateMachine#wake()}) until the group has a slot assignment; only the assignment in the Raft
  * log is authoritative.
  *
- * @param genesisEpoch the epoch (version) of the initial slot table, or 0 to propose no assignment
- * @param genesisSlots the initial slot ranges, which must not overlap
+ * @param initialEpoch the epoch (version) of the initial slot table, or 0 to propose no assignment
+ * @param initialSlots the initial slot ranges, which must not overlap
  * @param level supplies the feature level (the cluster-wide version that enables new formats), as
  *     far as this node knows it
  */
 public record KvOptions(
-    long genesisEpoch, List<SlotRange> genesisSlots, KvSettings settings, IntSupplier level) {
+    long initialEpoch, List<SlotRange> initialSlots, KvSettings settings, IntSupplier level) {
   public KvOptions {
-    if (genesisEpoch < 0) {
-      throw new IllegalArgumentException("genesisEpoch is " + genesisEpoch);
+    if (initialEpoch < 0) {
+      throw new IllegalArgumentException("initialEpoch is " + initialEpoch);
     }
-    genesisSlots = List.copyOf(genesisSlots);
+    initialSlots = List.copyOf(initialSlots);
   }
 
-  public KvOptions(long genesisEpoch, List<SlotRange> genesisSlots, KvSettings settings) {
-    this(genesisEpoch, genesisSlots, settings, () -> 0);
+  public KvOptions(long initialEpoch, List<SlotRange> initialSlots, KvSettings settings) {
+    this(initialEpoch, initialSlots, settings, () -> 0);
   }
 
-  public KvOptions(long genesisEpoch, List<SlotRange> genesisSlots) {
-    this(genesisEpoch, genesisSlots, KvSettings.DEFAULT);
+  public KvOptions(long initialEpoch, List<SlotRange> initialSlots) {
+    this(initialEpoch, initialSlots, KvSettings.DEFAULT);
   }
 
   /**

@@ -54,7 +54,7 @@ public record KvRestore(
    * The numbers of locked keys whose transactions had committed ({@code applied}) and had not
    * ({@code dropped}).
    */
-  public record Ended(int applied, int dropped) {}
+  public record ResolvedLocks(int applied, int dropped) {}
 
   /**
    * Returns whether the old group's files can be reused, which requires that it has exactly the new
@@ -63,7 +63,7 @@ public record KvRestore(
   public boolean canReuse(KvCopy old) {
     BitSet wanted = new BitSet();
     slots.forEach(range -> wanted.set(range.from(), range.to()));
-    return ttlShiftMillis == 0 && old.owned().equals(wanted) && old.isSettled();
+    return ttlShiftMillis == 0 && old.ownedSlots().equals(wanted) && old.isSettled();
   }
 
   /** Converts the state of an old group in place. Requires {@link #canReuse}. */
@@ -112,21 +112,21 @@ public record KvRestore(
    * earlier. Call this method after {@link #build} or {@link #reuse}, and only if the cluster's
    * feature level (the cluster-wide format version) is at least 5.
    */
-  public Ended endTransactions(KvEngine engine, CutDecisions cut) {
+  public ResolvedLocks endTransactions(KvEngine engine, CutDecisions cut) {
     KvState state = new KvState(engine, 0);
     RecordStore records = state.openRecords(new ExpiryIndex(state.staged()));
     ParticipantSteps steps = new ParticipantSteps(new KeyValues(state, records), records);
-    int all = state.locks().lockedKeys();
+    int lockedKeys = state.locks().lockedKeys();
     int applied = 0;
     for (LockTable.Locks held : List.copyOf(state.locks().locks().values())) {
 
-      boolean commits = cut.commits(KeyCodec.attemptOf(held.recordKey()), held.lock());
+      boolean commits = cut.isCommitted(KeyCodec.attemptOf(held.recordKey()), held.lock());
       int before = state.locks().lockedKeys();
       if (!held.isHeader()) {
         LockRecord locks = Objects.requireNonNull(records.lockRecord(held.recordKey()));
-        steps.end(held.recordKey(), locks, commits);
+        steps.resolveLocks(held.recordKey(), locks, commits);
       } else {
-        endIntents(state, records, held, commits);
+        resolveIntents(state, records, held, commits);
       }
       applied += commits ? before - state.locks().lockedKeys() : 0;
       state.commit(origin);
@@ -138,13 +138,13 @@ public record KvRestore(
         .forEachOwned(slot ->
             records.setFence(slot, new FenceRecord(records.fence(slot).ballot(), origin.index())));
     state.commit(origin);
-    return new Ended(applied, all - applied);
+    return new ResolvedLocks(applied, lockedKeys - applied);
   }
 
   /**
    * Applies or drops the write intents (stored per-key locks) of a large transaction in one slot.
    */
-  private void endIntents(
+  private void resolveIntents(
       KvState state, RecordStore records, LockTable.Locks header, boolean commits) {
     Resolve resolve =
         Resolve.newBuilder()
@@ -160,7 +160,7 @@ public record KvRestore(
       byte[] key, byte[] stored, long oldClockMillis, KvState state, BulkWriter writer) {
     RecordKind kind = RecordKind.of(key);
     RecordValue value = kind.restore(stored, oldClockMillis, ttlShiftMillis);
-    account(key, value, state, writer::index);
+    accountFor(key, value, state, writer::putIndexEntry);
     writer.put(key, value.bytes());
   }
 
@@ -168,12 +168,12 @@ public record KvRestore(
    * Updates the counters and the digest for a record that is written directly to the engine, and
    * passes the record's index entries to {@code index}.
    */
-  static void account(
+  static void accountFor(
       byte[] key, RecordValue value, KvState state, BiConsumer<byte[], byte[]> index) {
     RecordKind kind = RecordKind.of(key);
-    state.count(kind.countedKeys(), kind.countedBytes(key, value));
+    state.adjustCounts(kind.countedKeys(), kind.countedBytes(key, value));
     if (value instanceof DataRecord record) {
-      state.counters().replacing(key, null, record);
+      state.counters().beforeReplace(key, null, record);
     }
     kind.forEachIndexKey(key, value, indexKey -> index.accept(indexKey, EMPTY));
     state.summaries().add(key, value, index);

@@ -28,7 +28,8 @@ public record KvSettings(
   private static final long MAX_MILLIS = 3_660L * 24 * 3_600 * 1_000;
 
   public static final KvSettings DEFAULT =
-      new KvSettings(4 << 10, ValueLimits.EARLIER_BYTES, 1_024, 3_600_000L, 7L * 24 * 3_600_000L);
+      new KvSettings(
+          4 << 10, ValueLimits.LEGACY_MAX_BYTES, 1_024, 3_600_000L, 7L * 24 * 3_600_000L);
 
   public KvSettings {
     requireBetween("maxKeyBytes", maxKeyBytes, 1, MAX_KEY_BYTES);
@@ -57,7 +58,7 @@ public record KvSettings(
   }
 
   /** Returns these settings with the maximum value size raised to at least {@code bytes}. */
-  public KvSettings withValuesOf(int bytes) {
+  public KvSettings withValueLimitAtLeast(int bytes) {
     return new KvSettings(
         maxKeyBytes,
         Math.max(maxValueBytes, bytes),

@@ -10,12 +10,12 @@ import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.LockTable;
 import dev.flotilla.kv.record.RecordFormat;
 import dev.flotilla.kv.record.RecordStore;
-import dev.flotilla.kv.record.Summaries;
+import dev.flotilla.kv.record.RecordSummaries;
 import dev.flotilla.kv.state.ExpiryIndex;
 import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
 import dev.flotilla.kv.state.SessionTable;
-import dev.flotilla.kv.txn.Claims;
+import dev.flotilla.kv.txn.ReservationTable;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.mvcc.v1.MovedIn;
 import dev.flotilla.slot.Slots;
@@ -37,13 +37,13 @@ final class KvState extends MovableState implements QuotaGroup {
   private final ChangeHistory history;
   private final SessionFilter sessions = new SessionFilter(this);
   private final LockTable locks = new LockTable(this);
-  private final Summaries summaries = new Summaries(this);
+  private final RecordSummaries summaries = new RecordSummaries(this);
   private final DueKeyIndex dueKeys = new DueKeyIndex(this);
   private final RecentWatches watches = new RecentWatches();
   private final ResolveThrottle resolveThrottle = new ResolveThrottle();
-  private final Claims claims = new Claims();
+  private final ReservationTable reservations = new ReservationTable();
   private final DatabaseCounters counters;
-  private final Journal journal;
+  private final InvalidationLog invalidationLog;
   private final QuotaLedger quotas;
   private OwnedSlots slotTable = OwnedSlots.NONE;
   private byte[] slotTableRecord = OwnedSlots.NONE.encode();
@@ -51,13 +51,13 @@ final class KvState extends MovableState implements QuotaGroup {
   private final SlotSampler sampler = new SlotSampler();
 
   KvState(KvEngine engine, int historyBytes) {
-    this(engine, historyBytes, Journal.MAX_CHANGES, new LargeValues(0));
+    this(engine, historyBytes, InvalidationLog.MAX_CHANGES, new LargeValues(0));
   }
 
-  KvState(KvEngine engine, int historyBytes, int journalChanges, LargeValues largeValues) {
+  KvState(KvEngine engine, int historyBytes, int maxInvalidations, LargeValues largeValues) {
     super(engine);
     counters = new DatabaseCounters(engine, this);
-    journal = new Journal(journalChanges);
+    invalidationLog = new InvalidationLog(maxInvalidations);
     history = new ChangeHistory(historyBytes, largeValues);
     quotas = new QuotaLedger(this, this, historyBytes);
     load();
@@ -67,7 +67,7 @@ final class KvState extends MovableState implements QuotaGroup {
   public void load() {
     Arrays.fill(slotRevisions, NOT_LOADED);
     super.load();
-    journal.stop();
+    invalidationLog.stop();
     summaries.load();
     dueKeys.load();
     sessions.reset();
@@ -90,12 +90,12 @@ final class KvState extends MovableState implements QuotaGroup {
   }
 
   @Override
-  protected void committing() {
-    summaries.seal();
+  protected void onCommit() {
+    summaries.saveDigest();
   }
 
   @Override
-  protected void forgetCached(int slot) {
+  protected void invalidateCaches(int slot) {
     slotRevisions[slot] = NOT_LOADED;
     sessions.reset(slot);
   }
@@ -134,7 +134,7 @@ final class KvState extends MovableState implements QuotaGroup {
    * Returns the index that holds the metadata of large records, so that their values need not be
    * read.
    */
-  Summaries summaries() {
+  RecordSummaries summaries() {
     return summaries;
   }
 
@@ -148,8 +148,8 @@ final class KvState extends MovableState implements QuotaGroup {
   }
 
   /** Returns the advisory key reservations that keep optimistic transactions from starving. */
-  Claims claims() {
-    return claims;
+  ReservationTable reservations() {
+    return reservations;
   }
 
   QuotaLedger quotas() {
@@ -171,7 +171,7 @@ final class KvState extends MovableState implements QuotaGroup {
         summaries,
         quotas.andThen(counters).andThen(dueKeys),
         history::expire,
-        journal);
+        invalidationLog);
   }
 
   ResolveThrottle resolveThrottle() {
@@ -182,8 +182,8 @@ final class KvState extends MovableState implements QuotaGroup {
     return watches;
   }
 
-  Journal journal() {
-    return journal;
+  InvalidationLog invalidationLog() {
+    return invalidationLog;
   }
 
   ChangeHistory history() {
@@ -200,7 +200,7 @@ final class KvState extends MovableState implements QuotaGroup {
    */
   @Override
   protected void servedSlotsChanged() {
-    journal.stop();
+    invalidationLog.stop();
   }
 
   void assign(OwnedSlots table) {
@@ -222,12 +222,12 @@ final class KvState extends MovableState implements QuotaGroup {
   /** Returns whether clients may read and write the slot. */
   @Override
   public boolean serves(int slot) {
-    return slotTable.owns(slot) && !transfers().pauses(slot);
+    return slotTable.owns(slot) && !transfers().isInHandover(slot);
   }
 
   /** Returns the error status for a request to a slot that this group does not serve. */
-  Status refusal(int slot) {
-    return transfers().pauses(slot) ? Status.STATUS_SLOT_MOVING : Status.STATUS_WRONG_SHARD;
+  Status notServedStatus(int slot) {
+    return transfers().isInHandover(slot) ? Status.STATUS_SLOT_MOVING : Status.STATUS_WRONG_SHARD;
   }
 
   @Override
@@ -248,7 +248,7 @@ final class KvState extends MovableState implements QuotaGroup {
   @Override
   protected void acquire(BitSet slots, MovedIn arrival) {
     assign(slotTable.with(slots, arrival.getEpoch()));
-    history.mark(arrival);
+    history.recordSlotArrival(arrival);
   }
 
   @Override
@@ -274,7 +274,7 @@ final class KvState extends MovableState implements QuotaGroup {
 
   /** Counts reads that a balancer has served from its cache. May be called from any thread. */
   void countCachedReads(int count, List<Integer> sampledSlots) {
-    sampler.countAll(count, sampledSlots);
+    sampler.countReported(count, sampledSlots);
   }
 
   SlotSampler sampler() {
@@ -282,7 +282,7 @@ final class KvState extends MovableState implements QuotaGroup {
   }
 
   @Override
-  protected long requests() {
+  protected long requestCount() {
     return requests + sampler.reported();
   }
 
@@ -291,7 +291,7 @@ final class KvState extends MovableState implements QuotaGroup {
     // Empty sections are omitted, so that a group that has never had a move or a quota has the same
     // state hash in every release.
     RecordWriter writer = new RecordWriter(0).writeBytes(slotTableRecord);
-    if (transfers().any()) {
+    if (transfers().hasEverMoved()) {
       writer.writeBytes(transfers().encode());
     }
     return writer.writeBytes(quotas.rulesRecord()).toArray();

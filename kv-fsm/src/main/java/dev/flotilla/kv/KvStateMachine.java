@@ -38,7 +38,7 @@ import java.util.Optional;
  */
 public final class KvStateMachine extends EngineStateMachine<KvState> {
   /** A hint for the engine: keys with a two-byte prefix of at least this value need fast scans. */
-  public static final int SCANNED_PREFIX = KeyCodec.ORDERED;
+  public static final int SCANNED_PREFIX = KeyCodec.ORDERED_INDEX;
 
   /**
    * The command that advances the replicated clock. The array is shared, so that the caller of
@@ -55,7 +55,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   /**
    * The result of a write to a key that an older transaction has reserved ("claimed" on the wire).
    */
-  private static final byte[] CLAIMED =
+  private static final byte[] KEY_RESERVED =
       CommandResult.newBuilder().setStatus(Status.STATUS_CLAIMED).build().toByteArray();
 
   private static final byte[] TRY_LATER =
@@ -68,7 +68,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   private final CommandExecutor commands;
   private final QueryExecutor queries;
   private final MoveQueries moveQueries;
-  private final JournalQueries rollCalls;
+  private final InvalidationLogQueries rollCalls;
   private final QuotaSteps quotas;
   private final SlotSampler sampler;
   private volatile KvStats stats;
@@ -84,17 +84,18 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
    * @param historyBytes the memory for the change history that watches read, capped at 8 MiB
    */
   public KvStateMachine(KvEngine engine, KvOptions options, int historyBytes) {
-    this(engine, options, historyBytes, Journal.MAX_CHANGES);
+    this(engine, options, historyBytes, InvalidationLog.MAX_CHANGES);
   }
 
   /**
    * Loads the state from the engine.
    *
-   * @param journalChanges the capacity of the invalidation log. A balancer's cache that falls
+   * @param maxInvalidations the capacity of the invalidation log. A balancer's cache that falls
    *     further behind is cleared
    */
-  public KvStateMachine(KvEngine engine, KvOptions options, int historyBytes, int journalChanges) {
-    this(engine, options, historyBytes, journalChanges, new LargeValues(0));
+  public KvStateMachine(
+      KvEngine engine, KvOptions options, int historyBytes, int maxInvalidations) {
+    this(engine, options, historyBytes, maxInvalidations, new LargeValues(0));
   }
 
   /**
@@ -105,20 +106,20 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
    */
   public KvStateMachine(
       KvEngine engine, KvOptions options, int historyBytes, LargeValues largeValues) {
-    this(engine, options, historyBytes, Journal.MAX_CHANGES, largeValues);
+    this(engine, options, historyBytes, InvalidationLog.MAX_CHANGES, largeValues);
   }
 
   private KvStateMachine(
       KvEngine engine,
       KvOptions options,
       int historyBytes,
-      int journalChanges,
+      int maxInvalidations,
       LargeValues largeValues) {
     super(
         engine,
         opened ->
             new KvState(
-                opened, Math.min(historyBytes, MAX_HISTORY_BYTES), journalChanges, largeValues));
+                opened, Math.min(historyBytes, MAX_HISTORY_BYTES), maxInvalidations, largeValues));
     this.options = options;
     sampler = state().sampler();
     records = state().openRecords(expiry());
@@ -134,7 +135,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
             quotas,
             this::reclaimSpace);
     moveQueries = new MoveQueries(state());
-    rollCalls = new JournalQueries(state(), records);
+    rollCalls = new InvalidationLogQueries(state(), records);
     queries =
         new QueryExecutor(engine, state(), records, new TxnQueries(keyValues, records), quotas);
     stats = state().stats();
@@ -142,20 +143,20 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
 
   @Override
   protected List<byte[]> likelyReads(List<CommittedEntry> entries) {
-    return state().summaries().without(LikelyReads.of(entries));
+    return state().summaries().withoutSummary(LikelyReads.of(entries));
   }
 
   @Override
-  protected void begin(CommittedEntry entry) {
+  protected void beginEntry(CommittedEntry entry) {
     state().history().begin(entry.index());
-    state().deferred().resume(expiry());
+    state().deferredExpiry().resume(expiry());
     records.parts().beginSweep();
   }
 
   @Override
-  protected void sweep(ExpiryIndex.Due due) {
-    if (state().transfers().holds(KeyCodec.slotOf(due.recordKey()))) {
-      state().deferred().defer(due, expiry());
+  protected void sweep(ExpiryIndex.DueEntry due) {
+    if (state().transfers().isMoving(KeyCodec.slotOf(due.recordKey()))) {
+      state().deferredExpiry().defer(due, expiry());
     } else {
       records.expire(due);
     }
@@ -191,17 +192,17 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
 
   @Override
   public boolean screensCommands() {
-    return !state().claims().isEmpty() || state().resolveThrottle().isActive();
+    return !state().reservations().isEmpty() || state().resolveThrottle().isActive();
   }
 
   @Override
   public Optional<byte[]> screen(byte[] command, long groupMillis) {
     Command step = Messages.parse(Command.parser(), command);
-    if (step != null && state().resolveThrottle().delays(step, groupMillis)) {
+    if (step != null && state().resolveThrottle().shouldDelay(step, groupMillis)) {
       return Optional.of(TRY_LATER);
     }
-    return step != null && state().claims().block(step, groupMillis)
-        ? Optional.of(CLAIMED)
+    return step != null && state().reservations().checkConflict(step, groupMillis)
+        ? Optional.of(KEY_RESERVED)
         : Optional.empty();
   }
 
@@ -211,7 +212,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   }
 
   @Override
-  protected byte[] answer(byte[] query, long groupMillis) {
+  protected byte[] executeQuery(byte[] query, long groupMillis) {
     return queries.execute(query, false, groupMillis).toByteArray();
   }
 
@@ -227,17 +228,17 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   @Override
   public byte[] rollCall(byte[] request) {
     checkUsable();
-    return rollCalls.answer(request);
+    return rollCalls.serve(request);
   }
 
   @Override
   public Optional<byte[]> tryRollCall(byte[] request, long minIndex) {
-    return rollCalls.tryAnswer(request, minIndex);
+    return rollCalls.tryServe(request, minIndex);
   }
 
   @Override
-  protected void changed() {
-    state().journal().publish(applied().index());
+  protected void onStateChanged() {
+    state().invalidationLog().publish(applied().index());
     state().counters().afterCommit();
     stats = state().stats();
   }
@@ -257,29 +258,29 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   /**
    * Returns a description of each Redis database's key counter that differs from a full scan. Slow.
    */
-  public List<String> wrongDatabaseCounts() {
+  public List<String> auditDatabaseCounts() {
     checkUsable();
     return state().counters().audit();
   }
 
   /** Returns a description of each quota counter that differs from a full scan. Slow. */
-  public List<String> wrongQuotaCounts() {
+  public List<String> auditQuotaCounts() {
     checkUsable();
-    return QuotaAudit.wrongCounts(engine(), state().quotas(), state());
+    return QuotaAudit.findMismatches(engine(), state().quotas(), state());
   }
 
   @Override
   public Optional<Wake> wake() {
     checkUsable();
-    if (state().slotTable().epoch() == 0 && options.genesisEpoch() != 0) {
-      return Optional.of(new Wake(0, genesis()));
+    if (state().slotTable().epoch() == 0 && options.initialEpoch() != 0) {
+      return Optional.of(new Wake(0, initialAssignment()));
     }
-    if (state().deferred().canResume()) {
+    if (state().deferredExpiry().canResume()) {
       return Optional.of(new Wake(0, tick(applied().index())));
     }
-    byte[] walkStep = quotas.nextWalkStep();
-    if (walkStep != null) {
-      return Optional.of(new Wake(0, walkStep));
+    byte[] quotaScanStep = quotas.nextScanStep();
+    if (quotaScanStep != null) {
+      return Optional.of(new Wake(0, quotaScanStep));
     }
     Optional<Wake> sweep = wakeForExpiry(KvStateMachine::tick);
     return hasBackgroundExpiry() || options.level().getAsInt() < Levels.V0_6
@@ -317,8 +318,8 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
 
   @Override
   public Unfinished unfinished() {
-    KvStats now = stats;
-    return new Unfinished(now.lockedKeys(), now.decisions(), now.oldestLockMillis());
+    KvStats current = stats;
+    return new Unfinished(current.lockedKeys(), current.decisions(), current.oldestLockMillis());
   }
 
   /** Returns the metrics as of the last applied entry. May be called from any thread. */
@@ -327,16 +328,16 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   }
 
   /** Returns the busiest slot since the previous call. May be called from any thread. */
-  public SlotSampler.Busiest takeBusiestSlot() {
+  public SlotSampler.BusiestSlot takeBusiestSlot() {
     return sampler.take();
   }
 
-  private byte[] genesis() {
+  private byte[] initialAssignment() {
     AssignSlots.Builder assign =
         AssignSlots.newBuilder()
-            .setEpoch(options.genesisEpoch())
+            .setEpoch(options.initialEpoch())
             .setSettings(options.settings().toProto());
-    for (SlotRange range : options.genesisSlots()) {
+    for (SlotRange range : options.initialSlots()) {
       assign.addRanges(
           dev.flotilla.proto.kv.v1.SlotRange.newBuilder().setFrom(range.from()).setTo(range.to()));
     }

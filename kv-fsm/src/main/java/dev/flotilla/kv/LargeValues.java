@@ -19,45 +19,45 @@ public final class LargeValues {
 
   /** Wraps a value in a reference that may be cleared when the process runs short of memory. */
   @FunctionalInterface
-  public interface Holder {
-    Supplier<@Nullable ByteString> hold(ByteString value);
+  public interface ReferenceFactory {
+    Supplier<@Nullable ByteString> wrap(ByteString value);
   }
 
-  private record Held(Supplier<@Nullable ByteString> value, int bytes) {}
+  private record CachedValue(Supplier<@Nullable ByteString> value, int bytes) {}
 
   private final long maxBytes;
-  private final Holder holder;
-  private final SequencedMap<Long, Held> values = new LinkedHashMap<>();
+  private final ReferenceFactory references;
+  private final SequencedMap<Long, CachedValue> values = new LinkedHashMap<>();
   private long bytes;
-  private long lastNumber;
+  private long lastId;
 
   /** Creates a cache with strong references, in which only newer values evict a value. */
   LargeValues(long maxBytes) {
     this(maxBytes, value -> () -> value);
   }
 
-  public LargeValues(long maxBytes, Holder holder) {
-    this.holder = holder;
+  public LargeValues(long maxBytes, ReferenceFactory references) {
+    this.references = references;
     this.maxBytes = Math.max(MIN_BYTES, maxBytes);
   }
 
   static boolean isLarge(ByteString value) {
-    return value.size() > ValueLimits.EARLIER_BYTES;
+    return value.size() > ValueLimits.LEGACY_MAX_BYTES;
   }
 
   /** Adds a value and returns its id. */
   synchronized long add(ByteString value) {
-    values.put(++lastNumber, new Held(holder.hold(value), value.size()));
+    values.put(++lastId, new CachedValue(references.wrap(value), value.size()));
     bytes += value.size();
     while (bytes > maxBytes) {
       bytes -= values.pollFirstEntry().getValue().bytes;
     }
-    return lastNumber;
+    return lastId;
   }
 
   /** Returns the value with the given id, or null if it has been evicted. */
-  synchronized @Nullable ByteString get(long number) {
-    Held held = values.get(number);
-    return held == null ? null : held.value.get();
+  synchronized @Nullable ByteString get(long id) {
+    CachedValue cached = values.get(id);
+    return cached == null ? null : cached.value.get();
   }
 }

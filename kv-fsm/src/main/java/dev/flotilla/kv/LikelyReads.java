@@ -14,7 +14,7 @@ import java.util.Set;
 
 /**
  * Predicts which records a list of writes will read and replace, so that the storage engine can
- * prefetch them ({@link KvEngine#willRead}).
+ * prefetch them ({@link KvEngine#prefetch}).
  */
 final class LikelyReads {
   /**
@@ -36,7 +36,7 @@ final class LikelyReads {
         Command command = bytes.length > MAX_BYTES ? null : Messages.parse(Command.parser(), bytes);
         if (command != null && !command.hasBatch()) {
           add(command, keys);
-          for (Command inner : CommandOperation.of(command).inner(command)) {
+          for (Command inner : CommandOperation.of(command).nestedCommands(command)) {
             add(inner, keys);
           }
         }

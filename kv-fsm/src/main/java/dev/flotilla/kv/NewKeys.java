@@ -50,14 +50,14 @@ final class NewKeys {
     }
     Set<ByteString> keys = new HashSet<>(ascending);
     byte[] end = KeyCodec.ordered(ascending.getLast());
-    int[] left = {ascending.size() / PUTS_PER_STORED_KEY};
+    int[] remaining = {ascending.size() / PUTS_PER_STORED_KEY};
     state.scanArea(
         KeyCodec.ordered(ascending.getFirst()),
         Arrays.copyOf(end, end.length + 1),
         (stored, _) -> {
-          keys.remove(KeyCodec.orderedKey(stored));
-          return --left[0] > 0;
+          keys.remove(KeyCodec.userKeyOfOrdered(stored));
+          return --remaining[0] > 0;
         });
-    return left[0] > 0 ? keys : new HashSet<>();
+    return remaining[0] > 0 ? keys : new HashSet<>();
   }
 }

@@ -22,9 +22,10 @@ final class OperationChecks {
    *
    * @param write the write operation, or null if the command only reads
    */
-  static @Nullable String ofForm(@Nullable KeyOperation write, Command command, ByteString key) {
+  static @Nullable String validateFields(
+      @Nullable KeyOperation write, Command command, ByteString key) {
     if (write != null) {
-      String problem = write.problem(command);
+      String problem = write.validate(command);
       if (problem != null) {
         return problem;
       }
@@ -48,13 +49,13 @@ final class OperationChecks {
   }
 
   /** Runs the remaining checks, with the settings of the group that serves the key. */
-  static @Nullable String ofLimits(
+  static @Nullable String validateLimits(
       @Nullable KeyOperation write, Command command, ByteString key, KvSettings settings) {
     if (key.size() > settings.maxKeyBytes()) {
       return "the key is too long";
     }
     if (write != null && write.maxValueBytes(command) > settings.maxValueBytes()) {
-      return ValueLimits.REFUSAL;
+      return ValueLimits.TOO_LONG_MESSAGE;
     }
     return isSetToFalse(CommandOperation.of(command).condition(command))
         ? "the condition is set to false"

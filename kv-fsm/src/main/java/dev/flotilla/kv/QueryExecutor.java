@@ -29,7 +29,7 @@ import java.util.function.Supplier;
  * advances without writes.
  */
 final class QueryExecutor {
-  private static final String UPDATE_CLIENT =
+  private static final String OUTDATED_CLIENT_MESSAGE =
       "slots have moved between groups, which this client cannot follow; update the client jar";
 
   private final KvEngine engine;
@@ -56,11 +56,11 @@ final class QueryExecutor {
   /**
    * Executes a serialized query and returns its result.
    *
-   * @param isOwn whether the query comes from a node rather than a client
+   * @param fromNode whether the query comes from a node rather than a client
    * @param groupMillis the group's current time, which is ignored if it is behind the clock of the
    *     applied state
    */
-  MessageLite execute(byte[] bytes, boolean isOwn, long groupMillis) {
+  MessageLite execute(byte[] bytes, boolean fromNode, long groupMillis) {
     long nowMillis = Math.max(state.clockMillis(), groupMillis);
     Query query;
     try {
@@ -72,21 +72,22 @@ final class QueryExecutor {
       case GET -> get(query, nowMillis);
       case LIST -> list(query, nowMillis);
       case EVENTS ->
-          history(query.getEvents().getFollowsMoves(), () -> events(query.getEvents(), nowMillis));
+          queryHistory(
+              query.getEvents().getFollowsMoves(), () -> events(query.getEvents(), nowMillis));
       case STATE ->
-          history(
+          queryHistory(
               query.getState().getFollowsMoves(),
               () ->
                   state
                       .history()
-                      .state()
+                      .resultWithBounds()
                       .setState(
                           StoreState.newBuilder().setReclaiming(engine.usage().reclaiming())));
       case SNAPSHOT ->
           transactions.snapshot(
               query.getSnapshot(), nowMillis, result(state, Status.STATUS_OK, nowMillis));
       case UNFINISHED ->
-          transactions.unfinished(
+          transactions.listUnfinished(
               query.getUnfinished(), nowMillis, result(state, Status.STATUS_OK, nowMillis));
       case SIZES -> new KeySizes(engine, state, query.getSizes(), nowMillis).run();
       case COUNT ->
@@ -96,8 +97,8 @@ final class QueryExecutor {
               .setDueKeys(state.dueKeys().list(query.getDueKeys(), nowMillis, state::serves))
               .build();
       case OP_NOT_SET -> {
-        QuotaResult ofQuota = quotas.answer(bytes, isOwn, nowMillis);
-        yield ofQuota == null ? invalid(nowMillis, "no query this version knows") : ofQuota;
+        QuotaResult quotaResult = quotas.query(bytes, fromNode, nowMillis);
+        yield quotaResult == null ? invalid(nowMillis, "no query this version knows") : quotaResult;
       }
     };
   }
@@ -107,8 +108,8 @@ final class QueryExecutor {
     if (query.getList().hasSlots()) {
       return new SlotListing(engine, state, records, query, nowMillis).run();
     }
-    return state.transfers().any() && !query.getList().getFollowsMoves()
-        ? invalid(nowMillis, UPDATE_CLIENT)
+    return state.transfers().hasEverMoved() && !query.getList().getFollowsMoves()
+        ? invalid(nowMillis, OUTDATED_CLIENT_MESSAGE)
         : new KeyListing(engine, state, records, query, nowMillis).run();
   }
 
@@ -118,17 +119,17 @@ final class QueryExecutor {
     return result;
   }
 
-  private MessageLite history(
+  private MessageLite queryHistory(
       boolean followsMoves, Supplier<dev.flotilla.proto.mvcc.v1.QueryResult.Builder> read) {
-    if (state.transfers().any() && !followsMoves) {
+    if (state.transfers().hasEverMoved() && !followsMoves) {
       return dev.flotilla.proto.mvcc.v1.QueryResult.newBuilder()
           .setStatus(dev.flotilla.proto.mvcc.v1.Status.STATUS_INVALID)
-          .setMessage(UPDATE_CLIENT)
+          .setMessage(OUTDATED_CLIENT_MESSAGE)
           .build();
     }
     return read.get()
         .setEpoch(state.slotTable().epoch())
-        .setFrozen(state.transfers().frozen())
+        .setFrozen(state.transfers().hasSlotsInHandover())
         .build();
   }
 
@@ -142,19 +143,21 @@ final class QueryExecutor {
     QueryResult.Builder result = result(state, Status.STATUS_OK, nowMillis);
     state.countRequest(slot);
     if (!state.serves(slot)) {
-      return result.setStatus(state.refusal(slot)).build();
+      return result.setStatus(state.notServedStatus(slot)).build();
     }
-    KeyLock lock = state.locks().on(slot, key);
-    if (lock != null && waitsFor(lock, query, nowMillis)) {
+    KeyLock lock = state.locks().findLock(slot, key);
+    if (lock != null && mustWaitFor(lock, query, nowMillis)) {
       return result.setStatus(Status.STATUS_SLOT_MOVING).setLocked(lock.toProto()).build();
     }
     DataRecord record = records.data(KeyCodec.data(slot, key));
     if (record == null || !record.isLive(nowMillis)) {
       return result.setStatus(Status.STATUS_NOT_FOUND).build();
     }
-    state.quotas().noteRead(key, record);
-    if (record.isTyped() && !query.getKnowsTypes()) {
-      result.setStatus(Status.STATUS_INVALID).setMessage(ValueTypes.wrongType(record.type()));
+    state.quotas().recordRead(key, record);
+    if (record.isCollection() && !query.getKnowsTypes()) {
+      result
+          .setStatus(Status.STATUS_INVALID)
+          .setMessage(ValueTypes.wrongTypeMessage(record.type()));
     } else if (Integer.compareUnsigned(record.valueBytes(), get.getMaxValueBytes()) <= 0) {
       // The comparison is unsigned, because the limit may exceed 2 GiB.
       result.setValue(record.value());
@@ -169,7 +172,7 @@ final class QueryExecutor {
         .build();
   }
 
-  static boolean waitsFor(KeyLock lock, Query query, long nowMillis) {
+  static boolean mustWaitFor(KeyLock lock, Query query, long nowMillis) {
     return !query.getIgnoresLocks() && lock.blocksRead(query.getMetLock(), nowMillis);
   }
 

@@ -21,7 +21,7 @@ final class RecentWatches {
   private record Watch(KeyInterval keys, int messagesPerDelete) {}
 
   /** The time at which each watch last received a delete, oldest first. */
-  private final SequencedMap<Watch, Long> lastMillis = new LinkedHashMap<>();
+  private final SequencedMap<Watch, Long> lastDeleteMillis = new LinkedHashMap<>();
 
   void record(ReadEvents query, EventPage sent, long nowMillis) {
     // A watch that filters by value type only wakes blocked Redis commands, and sends no messages.
@@ -38,9 +38,9 @@ final class RecentWatches {
     }
     // A watch with notes (payloads attached to writes) feeds Redis's keyspace notifications, which
     // send both a keyspace and a keyevent message.
-    lastMillis.putLast(new Watch(keys, query.getWithNotes() ? 2 : 1), nowMillis);
-    if (lastMillis.size() > MAX_WATCHES) {
-      lastMillis.pollFirstEntry();
+    lastDeleteMillis.putLast(new Watch(keys, query.getWithNotes() ? 2 : 1), nowMillis);
+    if (lastDeleteMillis.size() > MAX_WATCHES) {
+      lastDeleteMillis.pollFirstEntry();
     }
   }
 
@@ -53,8 +53,8 @@ final class RecentWatches {
    * if the range has no watchers.
    */
   int messagesPerDelete(KeyInterval range, long nowMillis) {
-    lastMillis.values().removeIf(millis -> nowMillis - millis > RETENTION_MILLIS);
-    return lastMillis.keySet().stream()
+    lastDeleteMillis.values().removeIf(millis -> nowMillis - millis > RETENTION_MILLIS);
+    return lastDeleteMillis.keySet().stream()
         .filter(watch -> !watch.keys.intersect(range).isEmpty())
         .mapToInt(Watch::messagesPerDelete)
         .max()

@@ -24,7 +24,7 @@ final class ResolveThrottle {
    */
   private static final long BURST_MILLIS = 10_000;
 
-  private static final long COORDINATOR_MILLIS = 1_000;
+  private static final long COORDINATOR_ACTIVE_MILLIS = 1_000;
 
   private long drainedAtMillis;
   private long coordinatorUntilMillis;
@@ -48,8 +48,8 @@ final class ResolveThrottle {
    * Blocks the resolver's steps while a coordinator is active, because only the coordinator pauses
    * between steps.
    */
-  synchronized void noteCoordinator(long nowMillis) {
-    coordinatorUntilMillis = nowMillis + COORDINATOR_MILLIS;
+  synchronized void recordCoordinatorStep(long nowMillis) {
+    coordinatorUntilMillis = nowMillis + COORDINATOR_ACTIVE_MILLIS;
     isActive = true;
   }
 
@@ -57,12 +57,12 @@ final class ResolveThrottle {
     return isActive;
   }
 
-  synchronized boolean delays(Command command, long nowMillis) {
-    boolean isAhead = drainedAtMillis - nowMillis > BURST_MILLIS;
-    isActive = isAhead || nowMillis < coordinatorUntilMillis;
+  synchronized boolean shouldDelay(Command command, long nowMillis) {
+    boolean exceedsBurst = drainedAtMillis - nowMillis > BURST_MILLIS;
+    isActive = exceedsBurst || nowMillis < coordinatorUntilMillis;
     Resolve resolve = command.getResolve();
-    boolean isOfResolver = resolve.getMaxRecords() == 0;
+    boolean fromResolver = resolve.getMaxRecords() == 0;
     return resolve.getAttempt().getBallot() == TxnLimits.LARGE_BALLOT
-        && (isOfResolver ? isActive : isAhead);
+        && (fromResolver ? isActive : exceedsBurst);
   }
 }

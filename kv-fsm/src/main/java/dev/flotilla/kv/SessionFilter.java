@@ -111,7 +111,7 @@ final class SessionFilter {
   /** Hashes the client id in a session key, ignoring the slot. */
   private static int bitOf(byte[] key) {
     int hash = 0;
-    for (int i = KeyCodec.HEAD_BYTES; i < key.length; i++) {
+    for (int i = KeyCodec.PREFIX_BYTES; i < key.length; i++) {
       hash = 31 * hash + key[i];
     }
     return hash & (BITS - 1);

@@ -64,14 +64,14 @@ final class SlotListing {
       return result.setStatus(Status.STATUS_INVALID).setMessage("not a list of slots").build();
     }
     if (!state.serves(slots.getFirst())) {
-      return result.setStatus(state.refusal(slots.getFirst())).build();
+      return result.setStatus(state.notServedStatus(slots.getFirst())).build();
     }
     Map<Integer, KeyLock> locks = locksBySlot();
     KeyLock lock = locks.get(slots.getFirst());
     if (lock != null) {
       return result
           .setStatus(Status.STATUS_SLOT_MOVING)
-          .setLocked(KeyListing.met(state, lock))
+          .setLocked(KeyListing.describeBlockingLock(state, lock))
           .build();
     }
     engine.scanSeries(() -> readSlots(locks.keySet()));
@@ -82,16 +82,16 @@ final class SlotListing {
 
   private Map<Integer, KeyLock> locksBySlot() {
     Map<Integer, KeyLock> locks = new LinkedHashMap<>();
-    for (KeyLock lock : state.locks().from(range.start())) {
+    for (KeyLock lock : state.locks().locksFrom(range.start())) {
       if (!range.contains(lock.key())) {
         break;
       }
-      if (QueryExecutor.waitsFor(lock, query, nowMillis)) {
+      if (QueryExecutor.mustWaitFor(lock, query, nowMillis)) {
         locks.putIfAbsent(lock.lock().getSlot(), lock);
       }
     }
     for (int slot : slots) {
-      KeyLock intent = records.intents().anyIn(slot, range);
+      KeyLock intent = records.intents().findAnyLock(slot, range);
       if (intent != null) {
         locks.putIfAbsent(slot, intent);
         break;

@@ -13,9 +13,11 @@ public final class SlotSampler {
   static final int PERIOD = 8;
 
   /** The number of samples retained, enough to estimate a share to about four percentage points. */
-  private static final int KEPT = 512;
+  private static final int RESERVOIR_SIZE = 512;
 
-  /** Bounds the work of one call of {@link #countAll}. No balancer reports this many requests. */
+  /**
+   * Bounds the work of one call of {@link #countReported}. No balancer reports this many requests.
+   */
   private static final int MAX_REPORTED = 1 << 20;
 
   /**
@@ -24,19 +26,19 @@ public final class SlotSampler {
    * @param requests the estimated number of requests to all slots
    * @param share the busiest slot's fraction of the requests, from 0 to 1
    */
-  public record Busiest(long requests, int slot, double share) {}
+  public record BusiestSlot(long requests, int slot, double share) {}
 
   // Used by the counting thread only.
-  private int skip;
+  private int untilNextSample;
 
   // Guarded by this.
   private int random = 1;
-  private final short[] kept = new short[KEPT];
+  private final short[] reservoir = new short[RESERVOIR_SIZE];
   private long samples;
   private long reported;
 
   void count(int slot) {
-    if (--skip <= 0) {
+    if (--untilNextSample <= 0) {
       sample(slot);
     }
   }
@@ -46,32 +48,35 @@ public final class SlotSampler {
    * through its keys would appear to use only some of them.
    */
   private synchronized void sample(int slot) {
-    skip = 1 + next(2 * PERIOD - 1);
-    keep(slot);
+    untilNextSample = 1 + nextRandom(2 * PERIOD - 1);
+    addSample(slot);
   }
 
   /** Counts requests that a balancer has served from its cache, given a sample of their slots. */
-  synchronized void countAll(int requests, List<Integer> slots) {
+  synchronized void countReported(int requests, List<Integer> slots) {
     reported += requests;
     if (!slots.isEmpty()) {
-      for (int left = (Math.min(requests, MAX_REPORTED) + next(PERIOD)) / PERIOD;
+      for (int left = (Math.min(requests, MAX_REPORTED) + nextRandom(PERIOD)) / PERIOD;
           left > 0;
           left--) {
-        keep(Math.floorMod(slots.get(next(slots.size())), Slots.COUNT));
+        addSample(Math.floorMod(slots.get(nextRandom(slots.size())), Slots.COUNT));
       }
     }
   }
 
-  /** Returns the total number of requests passed to {@link #countAll}. */
+  /** Returns the total number of requests passed to {@link #countReported}. */
   synchronized long reported() {
     return reported;
   }
 
-  private void keep(int slot) {
+  private void addSample(int slot) {
     // Reservoir sampling makes the samples represent the whole interval, not just its end.
-    long place = samples < KEPT ? samples : next((int) Math.min(samples + 1, Integer.MAX_VALUE));
-    if (place < KEPT) {
-      kept[(int) place] = (short) slot;
+    long index =
+        samples < RESERVOIR_SIZE
+            ? samples
+            : nextRandom((int) Math.min(samples + 1, Integer.MAX_VALUE));
+    if (index < RESERVOIR_SIZE) {
+      reservoir[(int) index] = (short) slot;
     }
     samples++;
   }
@@ -80,7 +85,7 @@ public final class SlotSampler {
    * Returns a pseudorandom number below the bound. Uses xorshift, because a state machine has no
    * source of randomness.
    */
-  private int next(int bound) {
+  private int nextRandom(int bound) {
     random ^= random << 13;
     random ^= random >>> 17;
     random ^= random << 5;
@@ -88,26 +93,26 @@ public final class SlotSampler {
   }
 
   /** Returns the busiest slot since the previous call, and starts a new interval. */
-  public Busiest take() {
+  public BusiestSlot take() {
     short[] slots;
     long taken;
     synchronized (this) {
       taken = samples;
-      slots = Arrays.copyOf(kept, (int) Math.min(taken, KEPT));
+      slots = Arrays.copyOf(reservoir, (int) Math.min(taken, RESERVOIR_SIZE));
       samples = 0;
     }
     Arrays.sort(slots);
     int slot = 0;
-    int most = 0;
+    int maxCount = 0;
     for (int from = 0, to = 0; from < slots.length; from = to) {
       while (to < slots.length && slots[to] == slots[from]) {
         to++;
       }
-      if (to - from > most) {
-        most = to - from;
+      if (to - from > maxCount) {
+        maxCount = to - from;
         slot = slots[from];
       }
     }
-    return new Busiest(taken * PERIOD, slot, most / (double) Math.max(1, slots.length));
+    return new BusiestSlot(taken * PERIOD, slot, maxCount / (double) Math.max(1, slots.length));
   }
 }

@@ -34,52 +34,59 @@ import java.util.TreeSet;
  * set of parts must have exactly one owner: a key, a large transaction's write intent, or a garbage
  * record that schedules their deletion.
  *
- * @param indexed the hash of the actual entries of all indexes and of the lock table
- * @param expected the hash of the entries that the records require. This hash also differs from
- *     {@code indexed} if parts do not have exactly one owner, or if a large record's summary (its
- *     separately stored metadata), a quota counter or a database counter is wrong
+ * @param actualIndexHash the hash of the actual entries of all indexes and of the lock table
+ * @param expectedIndexHash the hash of the entries that the records require. This hash also differs
+ *     from {@code actualIndexHash} if parts do not have exactly one owner, or if a large record's
+ *     summary (its separately stored metadata), a quota counter or a database counter is wrong
  */
-public record StateAudit(long stateHash, long keys, long keyBytes, long indexed, long expected) {
+public record StateAudit(
+    long stateHash, long keys, long keyBytes, long actualIndexHash, long expectedIndexHash) {
   private static final byte[] EMPTY = new byte[0];
 
   public boolean indexesMatch() {
-    return indexed == expected;
+    return actualIndexHash == expectedIndexHash;
   }
 
   static StateAudit of(KvEngine engine, KvState state) {
     Sums sums = new Sums();
     sums.clockMillis = state.clockMillis();
-    for (ExpiryIndex.Due due : state.deferred().read(0, Slots.COUNT, Integer.MAX_VALUE)) {
+    for (ExpiryIndex.DueEntry due :
+        state.deferredExpiry().read(0, Slots.COUNT, Integer.MAX_VALUE)) {
       sums.deferred.add(ByteBuffer.wrap(RecordKeys.expiry(due.atMillis(), due.recordKey())));
     }
-    for (KeyLock lock : state.locks().from(ByteString.EMPTY)) {
-      if (lock.isDue(state.clockMillis())) {
+    for (KeyLock lock : state.locks().locksFrom(ByteString.EMPTY)) {
+      if (lock.isPastExpiry(state.clockMillis())) {
         sums.deferred.add(
             ByteBuffer.wrap(RecordKeys.expiry(lock.expiresAtMillis(), KeyCodec.data(lock.key()))));
       }
-      sums.indexed += hashOf(lock.key(), lock.lock().getNumber());
+      sums.actualIndexHash += hashOf(lock.key(), lock.lock().getNumber());
     }
     state
         .locks()
         .decisions()
-        .forEach(
-            (key, decision) -> sums.indexed += StateDigest.change(key, null, decision.bytes()));
+        .forEach((key, decision) ->
+            sums.actualIndexHash += StateDigest.change(key, null, decision.bytes()));
     engine.scan(EMPTY, sums::visit);
-    sums.indexed += state.dueKeys().digest();
-    sums.expected += state.counters().audit().size();
-    sums.expected += state.summaries().countWrong();
-    sums.expected += QuotaAudit.wrongCounts(engine, state.quotas(), state).size();
+    sums.actualIndexHash += state.dueKeys().digest();
+    sums.expectedIndexHash += state.counters().audit().size();
+    sums.expectedIndexHash += state.summaries().countMismatches();
+    sums.expectedIndexHash += QuotaAudit.findMismatches(engine, state.quotas(), state).size();
     sums.owners.forEach((parts, owners) -> {
       // Migrating slots are exempt, because a migration copies and deletes their records one by
       // one.
-      if (owners != 1 && !state.transfers().holds(KeyCodec.slotOf(parts))) {
-        sums.expected += StateDigest.change(parts, null, EMPTY);
+      if (owners != 1 && !state.transfers().isMoving(KeyCodec.slotOf(parts))) {
+        sums.expectedIndexHash += StateDigest.change(parts, null, EMPTY);
       }
     });
     sums.missingIntents.forEach((header, missing) ->
-        sums.expected += state.transfers().holds(KeyCodec.slotOf(header)) ? 0 : Math.abs(missing));
+        sums.expectedIndexHash +=
+            state.transfers().isMoving(KeyCodec.slotOf(header)) ? 0 : Math.abs(missing));
     return new StateAudit(
-        state.stateHash(sums.digest), sums.keys, sums.keyBytes, sums.indexed, sums.expected);
+        state.stateHash(sums.digest),
+        sums.keys,
+        sums.keyBytes,
+        sums.actualIndexHash,
+        sums.expectedIndexHash);
   }
 
   private static long hashOf(ByteString lockedKey, long number) {
@@ -112,22 +119,22 @@ public record StateAudit(long stateHash, long keys, long keyBytes, long indexed,
     private long digest;
     private long keys;
     private long keyBytes;
-    private long indexed;
-    private long expected;
+    private long actualIndexHash;
+    private long expectedIndexHash;
 
     boolean visit(byte[] key, byte[] value) {
       int slot = KeyCodec.slotOf(key);
       if (slot == RecordKeys.GROUP) {
         return false;
       }
-      if (slot == KeyCodec.DEFERRED || deferred.contains(ByteBuffer.wrap(key))) {
+      if (slot == KeyCodec.DEFERRED_EXPIRY || deferred.contains(ByteBuffer.wrap(key))) {
         return true;
       }
       if (slot == RecordKeys.EXPIRY
-          || slot == KeyCodec.ORDERED
-          || slot == KeyCodec.UNFINISHED
+          || slot == KeyCodec.ORDERED_INDEX
+          || slot == KeyCodec.TXN_INDEX
           || slot == KeyCodec.PENDING_KEYS) {
-        indexed += StateDigest.change(key, null, value);
+        actualIndexHash += StateDigest.change(key, null, value);
         return true;
       }
       digest += StateDigest.change(key, null, value);
@@ -140,13 +147,13 @@ public record StateAudit(long stateHash, long keys, long keyBytes, long indexed,
         due.add(ByteBuffer.wrap(RecordKeys.expiry(record.expiresAtMillis(), key)));
       }
       if (stored instanceof LockRecord locks) {
-        locks.entries().forEach(entry -> expected += hashOf(entry.key(), locks.number()));
+        locks.entries().forEach(entry -> expectedIndexHash += hashOf(entry.key(), locks.number()));
       } else if (stored instanceof IntentRecord intent) {
         visitIntent(slot, key, intent);
       } else if (stored instanceof IntentHeader header) {
         missingIntents.merge(key, header.intents(), Integer::sum);
       } else if (stored instanceof DecisionRecord) {
-        expected += StateDigest.change(key, null, value);
+        expectedIndexHash += StateDigest.change(key, null, value);
       } else if (stored instanceof DataRecord data && data.parts() != null) {
         owners.merge(KeyCodec.garbage(slot, data.parts()), 1, Integer::sum);
       } else if (stored instanceof GarbageRecord) {
@@ -159,21 +166,21 @@ public record StateAudit(long stateHash, long keys, long keyBytes, long indexed,
 
     private void visitIntent(int slot, byte[] key, IntentRecord intent) {
       missingIntents.merge(KeyCodec.intentHeader(slot, KeyCodec.attemptOf(key)), -1, Integer::sum);
-      if (intent.staged() != null) {
-        owners.merge(KeyCodec.garbage(slot, intent.staged()), 1, Integer::sum);
+      if (intent.stagedParts() != null) {
+        owners.merge(KeyCodec.garbage(slot, intent.stagedParts()), 1, Integer::sum);
       }
       byte[] expiry =
           RecordKeys.expiry(
               intent.entry().expiresAtMillis(), KeyCodec.data(slot, KeyCodec.keyOfIntent(key)));
       if (due.contains(ByteBuffer.wrap(expiry)) && deferred.add(ByteBuffer.wrap(expiry))) {
         // Undo the hash that was added when the scan visited the key's data record.
-        expected -= StateDigest.change(expiry, null, EMPTY);
+        expectedIndexHash -= StateDigest.change(expiry, null, EMPTY);
       }
     }
 
     private void expect(byte[] indexKey) {
       if (!deferred.contains(ByteBuffer.wrap(indexKey))) {
-        expected += StateDigest.change(indexKey, null, EMPTY);
+        expectedIndexHash += StateDigest.change(indexKey, null, EMPTY);
       }
     }
   }

@@ -11,8 +11,8 @@ import java.util.List;
  */
 final class Compaction {
   /**
-   * The limit for {@link #raise}, which leaves more revisions before overflow than any store will
-   * use.
+   * The limit for {@link #raiseRevision}, which leaves more revisions before overflow than any
+   * store will use.
    */
   private static final long MAX_RAISED_REVISION = 1L << 62;
 
@@ -36,7 +36,7 @@ final class Compaction {
    * Raises the store's revision to at least the given one, and compacts all history before the
    * given revision.
    */
-  void raise(long revision) {
+  void raiseRevision(long revision) {
     if (revision < 1 || revision > MAX_RAISED_REVISION) {
       throw new RefusedException(
           Status.STATUS_INVALID, "the revision must be 1 to " + MAX_RAISED_REVISION);
@@ -49,7 +49,7 @@ final class Compaction {
    * Compacts automatically, keeping {@code keepRevisions} revisions. Compaction waits until twice
    * as many have accumulated, so that few watches are affected.
    */
-  void keepOnlyRecent() {
+  void autoCompact() {
     long keep = state.settings().keepRevisions();
     if (keep > 0 && state.revision() - state.compactRevision() > 2 * keep) {
       state.compact(state.revision() - keep);
@@ -57,22 +57,22 @@ final class Compaction {
   }
 
   /** Deletes the next batch of compacted history. */
-  void step() {
+  void removeNextBatch() {
     if (!state.hasHistoryToRemove()) {
       return;
     }
-    record Found(byte[] key, byte[] record) {}
-    List<Found> events = new ArrayList<>();
-    int limit = state.settings().step();
+    record StoredEvent(byte[] key, byte[] record) {}
+    List<StoredEvent> events = new ArrayList<>();
+    int limit = state.settings().cleanupBatchSize();
     state.scanArea(
         MvccKeys.event(state.removedRevision(), state.removedOffset()),
         MvccKeys.event(state.compactRevision(), 0),
-        (key, record) -> events.add(new Found(key, record)) && events.size() < limit);
-    for (Found event : events) {
+        (key, record) -> events.add(new StoredEvent(key, record)) && events.size() < limit);
+    for (StoredEvent event : events) {
       VersionedStore.Change change = VersionedStore.Change.parse(event.key(), event.record());
       byte[] past = MvccKeys.past(change.key(), change.revision(), change.offset());
       if (change.delete()) {
-        state.deferred().finish(change.key());
+        state.deferredDeletes().finish(change.key());
       }
       byte[] replaced = state.get(past);
       if (replaced != null) {
@@ -81,10 +81,10 @@ final class Compaction {
       state.replace(event.key(), event.record(), null);
     }
     if (events.size() < limit) {
-      state.removedUpTo(state.compactRevision(), 0);
+      state.setRemovedUpTo(state.compactRevision(), 0);
     } else {
       byte[] last = events.getLast().key();
-      state.removedUpTo(MvccKeys.revision(last), MvccKeys.offset(last) + 1);
+      state.setRemovedUpTo(MvccKeys.revision(last), MvccKeys.offset(last) + 1);
     }
   }
 }

@@ -27,7 +27,7 @@ final class KeyCounts {
   private static final int BLOCK_BYTES = 1 << 20;
 
   /** Ranges with fewer keys than this are counted without the cache. */
-  private static final int FEW_KEYS = 32;
+  private static final int MIN_CACHED_KEYS = 32;
 
   /**
    * The number of revisions with cached blocks, so that readers at distant revisions do not evict
@@ -56,7 +56,7 @@ final class KeyCounts {
   private final KeyScan scan;
 
   /** The cached blocks of each revision, most recently used first. */
-  private final Deque<Blocks> remembered = new ArrayDeque<>();
+  private final Deque<Blocks> cache = new ArrayDeque<>();
 
   KeyCounts(MvccState state, KeyScan scan) {
     this.state = state;
@@ -68,15 +68,15 @@ final class KeyCounts {
    * uncommitted changes.
    */
   Count count(KeyInterval interval, long revision, RangeReader.ReadBudget budget) {
-    Count few = read(interval, revision, FEW_KEYS, budget);
-    long keys = few.keys();
-    ByteString next = few.next();
+    Count initial = countByScan(interval, revision, MIN_CACHED_KEYS, budget);
+    long keys = initial.keys();
+    ByteString next = initial.next();
     if (next == null) {
-      return few;
+      return initial;
     }
     Blocks blocks = blocksAt(revision);
-    while (next != null && !budget.isSpent()) {
-      Count part = blocks.countPart(interval.startingAt(next), budget);
+    while (next != null && !budget.isExhausted()) {
+      Count part = blocks.countNextBlock(interval.startingAt(next), budget);
       keys += part.keys();
       next = part.next() != null && interval.isBeforeEnd(part.next()) ? part.next() : null;
     }
@@ -84,7 +84,7 @@ final class KeyCounts {
   }
 
   /** Counts keys by scanning them, up to about one block. */
-  private Count read(
+  private Count countByScan(
       KeyInterval interval, long revision, int limit, RangeReader.ReadBudget budget) {
     RangeReader.ReadBudget block = new RangeReader.ReadBudget(limit, BLOCK_BYTES);
     Count[] count = {new Count(0, null)};
@@ -95,27 +95,27 @@ final class KeyCounts {
           budget.spend(value.valueBytes());
           block.spend(value.valueBytes());
           count[0] =
-              new Count(count[0].keys() + 1, block.isSpent() ? KeyInterval.after(key) : null);
-          return !block.isSpent();
+              new Count(count[0].keys() + 1, block.isExhausted() ? KeyInterval.after(key) : null);
+          return !block.isExhausted();
         });
     return count[0];
   }
 
   private Blocks blocksAt(long revision) {
-    remembered.removeIf(
+    cache.removeIf(
         blocks -> blocks.revision < state.compactRevision() || blocks.revision > state.revision());
     Blocks nearest =
-        remembered.stream()
+        cache.stream()
             .min(Comparator.comparingLong(blocks -> Math.abs(blocks.revision - revision)))
             .orElse(null);
     if (nearest != null && nearest.moveTo(revision)) {
-      remembered.remove(nearest);
+      cache.remove(nearest);
     } else {
       nearest = new Blocks(revision);
     }
-    remembered.addFirst(nearest);
-    if (remembered.size() > MAX_REVISIONS) {
-      remembered.removeLast();
+    cache.addFirst(nearest);
+    if (cache.size() > MAX_REVISIONS) {
+      cache.removeLast();
     }
     return nearest;
   }
@@ -132,7 +132,7 @@ final class KeyCounts {
     }
 
     /** Counts from the start of the interval to the next boundary of a block. */
-    Count countPart(KeyInterval interval, RangeReader.ReadBudget budget) {
+    Count countNextBlock(KeyInterval interval, RangeReader.ReadBudget budget) {
       ByteString start = interval.start();
       Map.Entry<ByteString, Block> known = containing(start);
       if (known != null
@@ -142,15 +142,15 @@ final class KeyCounts {
       }
       ByteString boundary = known != null ? known.getValue().end() : blocks.higherKey(start);
       KeyInterval part = interval.intersect(new KeyInterval(start, boundary));
-      Count read = read(part, revision, BLOCK_KEYS, budget);
+      Count read = countByScan(part, revision, BLOCK_KEYS, budget);
       ByteString end = read.next() != null ? read.next() : part.end();
       if (known == null && end != null) {
-        remember(start, end, read.keys());
+        addBlock(start, end, read.keys());
       }
       return new Count(read.keys(), end);
     }
 
-    private void remember(ByteString start, ByteString end, long keys) {
+    private void addBlock(ByteString start, ByteString end, long keys) {
       if (memoryBytes > MAX_MEMORY_BYTES) {
         blocks.clear();
         memoryBytes = 0;

@@ -15,12 +15,12 @@ import org.jspecify.annotations.Nullable;
  * with the past values that were replaced after the revision.
  */
 final class KeyScan {
-  /** Size limits of a {@link Part}. */
-  private static final int MAX_PART_KEYS = 256;
+  /** Size limits of a {@link Chunk}. */
+  private static final int MAX_CHUNK_KEYS = 256;
 
-  private static final int FIRST_PART_KEYS = 32;
+  private static final int FIRST_CHUNK_KEYS = 32;
 
-  private static final int PART_BYTES = 1 << 20;
+  private static final int MAX_CHUNK_BYTES = 1 << 20;
 
   /** The number of a key's versions to skip by iterating before the scan seeks instead. */
   private static final int MAX_SKIPPED = 8;
@@ -43,14 +43,14 @@ final class KeyScan {
       scanCurrent(interval, visitor);
       return;
     }
-    KeyInterval rest = interval;
+    KeyInterval remaining = interval;
     // Chunks start small and grow, so that little work is wasted if the visitor stops early.
-    int partKeys = FIRST_PART_KEYS;
+    int chunkKeys = FIRST_CHUNK_KEYS;
     while (true) {
-      Part part = new Part(revision, partKeys);
-      partKeys = Math.min(MAX_PART_KEYS, 2 * partKeys);
-      ByteString end = part.addPast(rest, part.addCurrent(rest));
-      for (Map.Entry<ByteString, VersionedValue> found : part.upTo(end).entrySet()) {
+      Chunk chunk = new Chunk(revision, chunkKeys);
+      chunkKeys = Math.min(MAX_CHUNK_KEYS, 2 * chunkKeys);
+      ByteString end = chunk.addPast(remaining, chunk.addCurrent(remaining));
+      for (Map.Entry<ByteString, VersionedValue> found : chunk.upTo(end).entrySet()) {
         if (!visitor.visit(found.getKey(), found.getValue())) {
           return;
         }
@@ -58,7 +58,7 @@ final class KeyScan {
       if (end == null) {
         return;
       }
-      rest = rest.startingAt(end);
+      remaining = remaining.startingAt(end);
     }
   }
 
@@ -66,7 +66,7 @@ final class KeyScan {
     if (interval.isOneKey()) {
       // A lookup costs a fraction of a scan.
       byte[] record = state.get(MvccKeys.current(interval.start()));
-      if (record != null && !state.deferred().contains(interval.start())) {
+      if (record != null && !state.deferredDeletes().contains(interval.start())) {
         visitor.visit(interval.start(), VersionedValue.parse(record));
       }
       return;
@@ -77,20 +77,20 @@ final class KeyScan {
         end == null ? null : MvccKeys.current(end),
         (key, record) -> {
           ByteString userKey = MvccKeys.userKeyOfCurrent(key);
-          return state.deferred().contains(userKey)
+          return state.deferredDeletes().contains(userKey)
               || visitor.visit(userKey, VersionedValue.parse(record));
         });
   }
 
   /** A bounded run of consecutive keys of a past state. */
-  private final class Part {
+  private final class Chunk {
     private final long revision;
     private final int maxKeys;
     private final NavigableMap<ByteString, VersionedValue> found = new TreeMap<>(RangeOrder.BYTES);
     private int keys;
     private int bytes;
 
-    Part(long revision, int maxKeys) {
+    Chunk(long revision, int maxKeys) {
       this.maxKeys = maxKeys;
       this.revision = revision;
     }
@@ -111,7 +111,7 @@ final class KeyScan {
             if (value.revision() <= revision) {
               found.put(key, value);
             }
-            end[0] = isFull(value) ? KeyInterval.after(key) : null;
+            end[0] = countAndCheckFull(value) ? KeyInterval.after(key) : null;
             return end[0] == null;
           });
       return end[0];
@@ -120,9 +120,9 @@ final class KeyScan {
     @Nullable ByteString addPast(KeyInterval interval, @Nullable ByteString end) {
       keys = 0;
       bytes = 0;
-      KeyInterval part = end == null ? interval : new KeyInterval(interval.start(), end);
-      PastCursor cursor = new PastCursor(MvccKeys.past(part.start(), 0, 0));
-      ByteString last = part.end();
+      KeyInterval chunk = end == null ? interval : new KeyInterval(interval.start(), end);
+      PastCursor cursor = new PastCursor(MvccKeys.past(chunk.start(), 0, 0));
+      ByteString last = chunk.end();
       byte[] to = last == null ? null : MvccKeys.past(last, 0, 0);
       while (cursor.next != null) {
         byte[] from = cursor.next;
@@ -132,9 +132,9 @@ final class KeyScan {
       return cursor.end == null ? end : cursor.end;
     }
 
-    private boolean isFull(VersionedValue value) {
+    private boolean countAndCheckFull(VersionedValue value) {
       bytes += value.bytes().length;
-      return ++keys == maxKeys || bytes >= PART_BYTES;
+      return ++keys == maxKeys || bytes >= MAX_CHUNK_BYTES;
     }
 
     /** Finds, for each key, the first value that was replaced after the revision. */
@@ -147,7 +147,7 @@ final class KeyScan {
       private @Nullable ByteString end;
 
       private ByteString key = ByteString.EMPTY;
-      private boolean decided;
+      private boolean versionFound;
       private int skipped;
 
       PastCursor(byte[] from) {
@@ -159,17 +159,17 @@ final class KeyScan {
 
         if (!visited.equals(key)) {
           key = visited;
-          decided = false;
+          versionFound = false;
           skipped = 0;
         }
-        if (decided || MvccKeys.revision(recordKey) <= revision) {
+        if (versionFound || MvccKeys.revision(recordKey) <= revision) {
           return skip();
         }
-        decided = true;
-        VersionedValue value = state.deferred().pastValue(key, record);
+        versionFound = true;
+        VersionedValue value = state.deferredDeletes().pastValue(key, record);
         if (value.revision() <= revision) {
           found.put(key, value);
-          end = isFull(value) ? KeyInterval.after(key) : null;
+          end = countAndCheckFull(value) ? KeyInterval.after(key) : null;
         }
         return end == null;
       }
@@ -179,8 +179,8 @@ final class KeyScan {
           return true;
         }
         next =
-            decided
-                ? MvccKeys.past(key, Long.MAX_VALUE, MvccKeys.NO_OFFSET)
+            versionFound
+                ? MvccKeys.past(key, Long.MAX_VALUE, MvccKeys.MAX_OFFSET)
                 : MvccKeys.past(key, revision + 1, 0);
         skipped = 0;
         return false;

@@ -44,7 +44,7 @@ final class LeaseTable {
    * The stored state of a lease.
    *
    * @param indexedAtMillis the time of the lease's entry in the expiry index
-   * @param over whether the lease has expired or was revoked, but still has keys to delete
+   * @param ended whether the lease has expired or was revoked, but still has keys to delete
    * @param owner the user who requested the lease, which may be empty, or null if the lease was
    *     granted below feature level 3 (the cluster-wide format version)
    */
@@ -52,7 +52,7 @@ final class LeaseTable {
       long ttlSeconds,
       long renewedAtMillis,
       long indexedAtMillis,
-      boolean over,
+      boolean ended,
       @Nullable String owner) {
 
     static Lease decode(byte[] record) {
@@ -72,7 +72,7 @@ final class LeaseTable {
               .writeNumber(ttlSeconds)
               .writeNumber(renewedAtMillis)
               .writeNumber(indexedAtMillis)
-              .writeByte(over ? 1 : 0);
+              .writeByte(ended ? 1 : 0);
       if (owner != null) {
         byte[] name = owner.getBytes(StandardCharsets.UTF_8);
         writer.writeNumber(name.length).writeBytes(name);
@@ -100,7 +100,7 @@ final class LeaseTable {
   }
 
   boolean exists(long id) {
-    return live(id) != null;
+    return findLive(id) != null;
   }
 
   boolean isEmpty() {
@@ -118,10 +118,12 @@ final class LeaseTable {
    * Returns the lease, or null if it does not exist or has ended, even if its keys are not deleted
    * yet.
    */
-  private @Nullable Lease live(long id) {
+  private @Nullable Lease findLive(long id) {
     byte[] record = state.get(MvccKeys.lease(id));
     Lease lease = record == null ? null : Lease.decode(record);
-    return lease == null || lease.over() || end(lease) <= state.clockMillis() ? null : lease;
+    return lease == null || lease.ended() || expiresAtMillis(lease) <= state.clockMillis()
+        ? null
+        : lease;
   }
 
   record Granted(long id, long ttlSeconds) {}
@@ -129,21 +131,21 @@ final class LeaseTable {
   /**
    * Grants a lease.
    *
-   * @param wantedId the requested id, or 0 to generate one
+   * @param requestedId the requested id, or 0 to generate one
    * @param owner the requesting user, or null below feature level 3
    */
-  Granted grant(long wantedId, long wantedSeconds, @Nullable String owner) {
-    if (wantedSeconds > MAX_SECONDS) {
+  Granted grant(long requestedId, long requestedSeconds, @Nullable String owner) {
+    if (requestedSeconds > MAX_SECONDS) {
       throw new RefusedException(Status.STATUS_LEASE_TTL_TOO_LARGE);
     }
-    long id = wantedId == 0 ? freeId() : wantedId;
+    long id = requestedId == 0 ? generateId() : requestedId;
     byte[] key = MvccKeys.lease(id);
     if (state.get(key) != null) {
       throw new RefusedException(Status.STATUS_LEASE_EXISTS);
     }
-    long ttlSeconds = Math.max(wantedSeconds, state.settings().minLeaseSeconds());
+    long ttlSeconds = Math.max(requestedSeconds, state.settings().minLeaseSeconds());
     long now = state.clockMillis();
-    long endsAt = end(ttlSeconds, now);
+    long endsAt = expiresAtMillis(ttlSeconds, now);
     expiry.add(endsAt, key);
     state.replace(key, null, new Lease(ttlSeconds, now, endsAt, false, owner).encode());
     return new Granted(id, ttlSeconds);
@@ -154,7 +156,7 @@ final class LeaseTable {
    * ids. The mixing function is a bijection (SplitMix64), so generated ids repeat only after 2^62
    * leases. Every store generates the same sequence, which is why routers supply their own ids.
    */
-  private long freeId() {
+  private long generateId() {
     while (true) {
       long mixed = state.nextLeaseNumber() * 0x9E3779B97F4A7C15L;
       mixed = (mixed ^ mixed >>> 30) * 0xBF58476D1CE4E5B9L;
@@ -168,7 +170,7 @@ final class LeaseTable {
 
   /** Renews a lease. Returns its time to live in seconds, or 0 if there is no such lease. */
   long renew(long id) {
-    Lease lease = live(id);
+    Lease lease = findLive(id);
     if (lease == null) {
       return 0;
     }
@@ -180,7 +182,7 @@ final class LeaseTable {
   }
 
   void revoke(long id) {
-    Lease lease = live(id);
+    Lease lease = findLive(id);
     if (lease == null) {
       throw new RefusedException(Status.STATUS_LEASE_NOT_FOUND);
     }
@@ -193,30 +195,30 @@ final class LeaseTable {
    *
    * @return how many keys were deleted
    */
-  int sweep(ExpiryIndex.Due due) {
+  int sweep(ExpiryIndex.DueEntry due) {
     byte[] record = state.get(due.recordKey());
     if (record == null) {
       throw new IllegalStateException("the expiry index names a lease that is not there");
     }
     Lease lease = Lease.decode(record);
     expiry.remove(due.atMillis(), due.recordKey());
-    long endsAt = end(lease);
-    if (lease.over() || endsAt <= state.clockMillis()) {
+    long endsAt = expiresAtMillis(lease);
+    if (lease.ended() || endsAt <= state.clockMillis()) {
       return deleteKeys(MvccKeys.leaseId(due.recordKey()), lease);
     }
     expiry.add(endsAt, due.recordKey());
-    Lease moved =
+    Lease rescheduled =
         new Lease(lease.ttlSeconds(), lease.renewedAtMillis(), endsAt, false, lease.owner());
-    state.replace(due.recordKey(), record, moved.encode());
+    state.replace(due.recordKey(), record, rescheduled.encode());
     return 0;
   }
 
-  private long end(Lease lease) {
-    return end(lease.ttlSeconds(), lease.renewedAtMillis());
+  private long expiresAtMillis(Lease lease) {
+    return expiresAtMillis(lease.ttlSeconds(), lease.renewedAtMillis());
   }
 
   /** Returns the time at which a lease expires unless it is renewed. */
-  private long end(long ttlSeconds, long renewedAtMillis) {
+  private long expiresAtMillis(long ttlSeconds, long renewedAtMillis) {
     return Math.max(renewedAtMillis, state.termStartMillis())
         + ttlSeconds * MILLIS_PER_SECOND
         + GRACE_MILLIS;
@@ -238,17 +240,17 @@ final class LeaseTable {
         throw new IllegalStateException("a lease has a key that is not there");
       }
       bytes += value.valueBytes();
-      store.delete(key, value, lease.mayDefer() && bytes > VersionedStore.MOVED_AT_ONCE_BYTES);
+      store.delete(key, value, lease.mayDefer() && bytes > VersionedStore.DEFER_THRESHOLD_BYTES);
     }
     byte[] key = MvccKeys.lease(id);
     boolean done = keys(id, ByteString.EMPTY, 1).isEmpty();
     if (!done) {
       expiry.add(state.clockMillis(), key);
     }
-    Lease rest =
+    Lease endedLease =
         new Lease(
             lease.ttlSeconds(), lease.renewedAtMillis(), state.clockMillis(), true, lease.owner());
-    state.replace(key, lease.encode(), done ? null : rest.encode());
+    state.replace(key, lease.encode(), done ? null : endedLease.encode());
     return deleted;
   }
 
@@ -269,11 +271,11 @@ final class LeaseTable {
    * @param nowMillis the group's current time
    */
   LeaseInfo describe(long id, boolean withKeys, ByteString afterKey, long nowMillis) {
-    Lease lease = live(id);
+    Lease lease = findLive(id);
     if (lease == null) {
       return LeaseInfo.getDefaultInstance();
     }
-    long endsAt = end(lease) - GRACE_MILLIS;
+    long endsAt = expiresAtMillis(lease) - GRACE_MILLIS;
     LeaseInfo.Builder info =
         LeaseInfo.newBuilder()
             .setGrantedSeconds(lease.ttlSeconds())
@@ -295,7 +297,7 @@ final class LeaseTable {
         from,
         (key, record) -> {
           Lease lease = Lease.decode(record);
-          if (lease.over()) {
+          if (lease.ended()) {
             return true;
           }
           if (page.getIdsCount() == MAX_LISTED) {

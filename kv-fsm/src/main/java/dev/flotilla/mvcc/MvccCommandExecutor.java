@@ -28,7 +28,7 @@ final class MvccCommandExecutor {
    */
   private static final int LEVEL_3 = 3;
 
-  private static final String UNKNOWN = "no operation this version knows";
+  private static final String UNKNOWN_OPERATION = "no operation this version knows";
 
   private final MvccState state;
   private final SessionTable sessions;
@@ -61,7 +61,7 @@ final class MvccCommandExecutor {
     Command command = Messages.parse(Command.parser(), bytes);
     return command != null
         && switch (command.getOpCase()) {
-          case TXN -> !TxnCheck.puts(command.getTxn());
+          case TXN -> !TxnCheck.containsPut(command.getTxn());
           case COMPACT, REVOKE_LEASE, RENEW_LEASES, TICK, CONFIGURE -> true;
           case GRANT_LEASE, RAISE_REVISION, OP_NOT_SET -> false;
         };
@@ -75,37 +75,37 @@ final class MvccCommandExecutor {
   byte[] execute(byte[] bytes, boolean fromClient) {
     Command command = Messages.parse(Command.parser(), bytes);
     if (command == null) {
-      return refused(Status.STATUS_INVALID, "not a command");
+      return errorResult(Status.STATUS_INVALID, "not a command");
     }
     if (!fromClient && command.getOpCase() == Command.OpCase.OP_NOT_SET) {
       // Skipping the command would make this replica diverge from replicas that know it.
       throw new IllegalStateException("the log has a command that this version does not know");
     }
     if (fromClient && command.hasConfigure()) {
-      return refused(Status.STATUS_INVALID, "clients may not change the settings");
+      return errorResult(Status.STATUS_INVALID, "clients may not change the settings");
     }
     if (bytes.length > state.settings().maxCommandBytes()) {
-      return refused(Status.STATUS_TOO_LARGE, "the command is too large");
+      return errorResult(Status.STATUS_TOO_LARGE, "the command is too large");
     }
     if (command.getClientIdHigh() == 0 && command.getClientIdLow() == 0) {
-      return executeNow(command);
+      return applyCommand(command);
     }
     return executeOnce(command, bytes);
   }
 
   private byte[] executeOnce(Command command, byte[] bytes) {
     SessionTable.Answer answer =
-        sessions.once(
+        sessions.executeOnce(
             new SessionTable.NumberedCommand(
                 MvccKeys.session(command.getClientIdHigh(), command.getClientIdLow()),
                 command.getSeq(),
                 command.getAckedBelow(),
                 fingerprint(bytes)),
-            () -> executeNow(command));
+            () -> applyCommand(command));
     return switch (answer) {
-      case SessionTable.Given given -> given.bytes();
-      case SessionTable.Expired _ -> refused(Status.STATUS_SESSION_EXPIRED, "");
-      case SessionTable.Invalid invalid -> refused(Status.STATUS_INVALID, invalid.reason());
+      case SessionTable.Completed completed -> completed.bytes();
+      case SessionTable.Expired _ -> errorResult(Status.STATUS_SESSION_EXPIRED, "");
+      case SessionTable.Invalid invalid -> errorResult(Status.STATUS_INVALID, invalid.reason());
     };
   }
 
@@ -130,8 +130,8 @@ final class MvccCommandExecutor {
     return (int) hash.getAsLong();
   }
 
-  private byte[] executeNow(Command command) {
-    state.mark();
+  private byte[] applyCommand(Command command) {
+    state.setSavepoint();
     boolean level3 = command.getLevel() >= LEVEL_3;
     try {
       CommandResult.Builder result = CommandResult.newBuilder().setStatus(Status.STATUS_OK);
@@ -153,9 +153,9 @@ final class MvccCommandExecutor {
         case CONFIGURE -> configure(command);
         case RAISE_REVISION -> {
           if (!level3) {
-            throw new RefusedException(Status.STATUS_INVALID, UNKNOWN);
+            throw new RefusedException(Status.STATUS_INVALID, UNKNOWN_OPERATION);
           }
-          compaction.raise(command.getRaiseRevision().getRevision());
+          compaction.raiseRevision(command.getRaiseRevision().getRevision());
         }
         case TICK -> {
           // The log entry's timestamp has already advanced the clock.
@@ -163,12 +163,12 @@ final class MvccCommandExecutor {
             reclaimSpace.run();
           }
         }
-        case OP_NOT_SET -> throw new RefusedException(Status.STATUS_INVALID, UNKNOWN);
+        case OP_NOT_SET -> throw new RefusedException(Status.STATUS_INVALID, UNKNOWN_OPERATION);
       }
       return result.setRevision(state.revision()).build().toByteArray();
     } catch (RefusedException e) {
       state.rollback();
-      return refused(e.status(), String.valueOf(e.getMessage()));
+      return errorResult(e.status(), String.valueOf(e.getMessage()));
     }
   }
 
@@ -180,7 +180,7 @@ final class MvccCommandExecutor {
     }
   }
 
-  private byte[] refused(Status status, String message) {
+  private byte[] errorResult(Status status, String message) {
     CommandResult.Builder result =
         CommandResult.newBuilder()
             .setStatus(status)

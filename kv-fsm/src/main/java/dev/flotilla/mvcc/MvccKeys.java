@@ -25,7 +25,7 @@ final class MvccKeys {
   static final byte[] STORE = RecordKeys.group(0x01);
 
   /** Sorts after all real offsets of a revision. */
-  static final int NO_OFFSET = Integer.MAX_VALUE;
+  static final int MAX_OFFSET = Integer.MAX_VALUE;
 
   private static final int AREA_BYTES = 2;
   private static final int REVISION_BYTES = 12;
@@ -74,7 +74,7 @@ final class MvccKeys {
   }
 
   static ByteString userKeyOfAttachment(byte[] attachment) {
-    return rest(attachment, AREA_BYTES + 8);
+    return suffix(attachment, AREA_BYTES + 8);
   }
 
   static byte[] current(ByteString userKey) {
@@ -90,11 +90,11 @@ final class MvccKeys {
   }
 
   static ByteString userKeyOfDeferred(byte[] key) {
-    return rest(key, AREA_BYTES);
+    return suffix(key, AREA_BYTES);
   }
 
   static ByteString userKeyOfCurrent(byte[] key) {
-    return rest(key, AREA_BYTES);
+    return suffix(key, AREA_BYTES);
   }
 
   /**
@@ -158,7 +158,7 @@ final class MvccKeys {
     }
   }
 
-  private static ByteString rest(byte[] key, int from) {
+  private static ByteString suffix(byte[] key, int from) {
     return UnsafeByteOperations.unsafeWrap(key, from, key.length - from);
   }
 }

@@ -90,15 +90,15 @@ final class MvccQueryExecutor {
   /**
    * Reads one page of a range.
    *
-   * @param wantedBytes the requested page size. The maximum is used if this is 0 or too large
+   * @param requestedBytes the requested page size. The maximum is used if this is 0 or too large
    */
-  private RangePage range(RangeRequest range, int wantedBytes) {
-    int bytes = wantedBytes > 0 ? Math.min(wantedBytes, MAX_PAGE_BYTES) : MAX_PAGE_BYTES;
-    RangeReader.Part part =
+  private RangePage range(RangeRequest range, int requestedBytes) {
+    int bytes = requestedBytes > 0 ? Math.min(requestedBytes, MAX_PAGE_BYTES) : MAX_PAGE_BYTES;
+    RangeReader.Chunk chunk =
         ranges.readPage(range, new RangeReader.ReadBudget(MAX_PAGE_KEYS, bytes));
     RangePage.Builder page =
-        RangePage.newBuilder().setResponse(part.response()).setRevision(part.revision());
-    return (part.next() == null ? page : page.setNextKey(part.next())).build();
+        RangePage.newBuilder().setResponse(chunk.response()).setRevision(chunk.revision());
+    return (chunk.next() == null ? page : page.setNextKey(chunk.next())).build();
   }
 
   private TxnResponse read(TxnRequest txn) {

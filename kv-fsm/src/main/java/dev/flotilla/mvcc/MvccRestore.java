@@ -15,7 +15,7 @@ public final class MvccRestore {
   private MvccRestore() {}
 
   /** Returns the maximum of the log index, the revision and the number of leases granted. */
-  public static long highestNumber(KvEngine engine) {
+  public static long highestCounter(KvEngine engine) {
     MvccState state = new MvccState(engine);
     return Math.max(state.applied().index(), Math.max(state.revision(), state.grantedLeases()));
   }
@@ -32,7 +32,7 @@ public final class MvccRestore {
    *
    * @param origin the log position of the new state. Its index also becomes the store's revision,
    *     before which nothing can be read or watched, and the counter from which lease ids are
-   *     generated. It must therefore exceed every {@link #highestNumber} that the store ever had
+   *     generated. It must therefore exceed every {@link #highestCounter} that the store ever had
    */
   public static void rebase(KvEngine engine, AppliedPosition origin) {
     finish(new MvccState(engine), origin);

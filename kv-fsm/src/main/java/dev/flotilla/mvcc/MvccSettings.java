@@ -11,7 +11,7 @@ import dev.flotilla.proto.mvcc.v1.Settings;
  *
  * @param maxOperations the maximum length of each list in a transaction
  * @param maxChanges the maximum number of keys that one revision may change
- * @param step the number of records that background cleanup removes per log entry
+ * @param cleanupBatchSize the number of records that background cleanup removes per log entry
  * @param sessionWindow the number of responses kept per client to deduplicate retries
  * @param sessionTtlMillis how long responses are kept after a client's last command
  * @param sessionRetiredMillis how long after that a late retry is still recognized and rejected
@@ -24,7 +24,7 @@ public record MvccSettings(
     int maxChanges,
     int maxResultBytes,
     int minLeaseSeconds,
-    int step,
+    int cleanupBatchSize,
     int sessionWindow,
     long sessionTtlMillis,
     long sessionRetiredMillis,
@@ -45,7 +45,7 @@ public record MvccSettings(
     requireUpTo("maxChanges", maxChanges, MAX_COUNT);
     requireUpTo("maxResultBytes", maxResultBytes, MAX_BYTES);
     requireUpTo("minLeaseSeconds", minLeaseSeconds, MAX_COUNT);
-    requireUpTo("step", step, MAX_COUNT);
+    requireUpTo("step", cleanupBatchSize, MAX_COUNT);
     requireUpTo("sessionWindow", sessionWindow, MAX_COUNT);
     requireUpTo("sessionTtlMillis", sessionTtlMillis, MAX_MILLIS);
     requireUpTo("sessionRetiredMillis", sessionRetiredMillis, MAX_MILLIS);
@@ -81,7 +81,7 @@ public record MvccSettings(
         .setMaxChanges(maxChanges)
         .setMaxResultBytes(maxResultBytes)
         .setMinLeaseSeconds(minLeaseSeconds)
-        .setStep(step)
+        .setStep(cleanupBatchSize)
         .setSessionWindow(sessionWindow)
         .setSessionTtlMillis(sessionTtlMillis)
         .setSessionRetiredMillis(sessionRetiredMillis)
@@ -110,7 +110,7 @@ public record MvccSettings(
         .writeNumber(maxChanges)
         .writeNumber(maxResultBytes)
         .writeNumber(minLeaseSeconds)
-        .writeNumber(step)
+        .writeNumber(cleanupBatchSize)
         .writeNumber(sessionWindow)
         .writeNumber(sessionTtlMillis)
         .writeNumber(sessionRetiredMillis)

@@ -16,7 +16,7 @@ final class MvccState extends ReplicatedState {
   /** Revision of an empty store. */
   private static final long FIRST_REVISION = 1;
 
-  private final DeferredMoves deferred = new DeferredMoves(this);
+  private final DeferredDeletes deferredDeletes = new DeferredDeletes(this);
 
   private boolean configured;
   private MvccSettings settings = MvccSettings.DEFAULT;
@@ -42,8 +42,8 @@ final class MvccState extends ReplicatedState {
   /** The number of changes in the revision that is being written. */
   private int changes;
 
-  private long revisionAtMark;
-  private long hashAtMark;
+  private long savedRevision;
+  private long savedHash;
 
   MvccState(KvEngine engine) {
     super(engine);
@@ -54,7 +54,7 @@ final class MvccState extends ReplicatedState {
   @Override
   public void load() {
     super.load();
-    deferred.load();
+    deferredDeletes.load();
     changes = 0;
     byte[] record = get(MvccKeys.STORE);
     if (record == null) {
@@ -98,22 +98,22 @@ final class MvccState extends ReplicatedState {
   }
 
   @Override
-  public void mark() {
-    super.mark();
-    revisionAtMark = revision;
-    hashAtMark = keyspaceHash;
+  public void setSavepoint() {
+    super.setSavepoint();
+    savedRevision = revision;
+    savedHash = keyspaceHash;
   }
 
   @Override
   public void rollback() {
     super.rollback();
-    revision = revisionAtMark;
-    keyspaceHash = hashAtMark;
+    revision = savedRevision;
+    keyspaceHash = savedHash;
   }
 
   /** Returns the deleted values that have not been moved to the history yet. */
-  DeferredMoves deferred() {
-    return deferred;
+  DeferredDeletes deferredDeletes() {
+    return deferredDeletes;
   }
 
   boolean isConfigured() {
@@ -157,7 +157,7 @@ final class MvccState extends ReplicatedState {
   }
 
   /** Updates the hash of the current keys by the given difference. */
-  void hashKey(long change) {
+  void addToKeyspaceHash(long change) {
     keyspaceHash += change;
   }
 
@@ -186,7 +186,7 @@ final class MvccState extends ReplicatedState {
     return removedOffset;
   }
 
-  void removedUpTo(long eventRevision, int eventOffset) {
+  void setRemovedUpTo(long eventRevision, int eventOffset) {
     removedRevision = eventRevision;
     removedOffset = eventOffset;
   }
@@ -211,8 +211,8 @@ final class MvccState extends ReplicatedState {
    * Records the time of a new term's first timestamped entry. The leader's no-op has no timestamp;
    * the first timestamp includes the time spent without a leader.
    */
-  void noteTerm(long entryTerm, long stampMillis) {
-    if (entryTerm > term && stampMillis > 0) {
+  void recordTermStart(long entryTerm, long timestampMillis) {
+    if (entryTerm > term && timestampMillis > 0) {
       term = entryTerm;
       termStartMillis = clockMillis();
     }

@@ -70,16 +70,16 @@ public final class MvccStateMachine extends EngineStateMachine<MvccState> {
   }
 
   @Override
-  protected void begin(CommittedEntry entry) {
-    state().noteTerm(entry.term(), entry.stampMillis());
-    compaction.keepOnlyRecent();
-    compaction.step();
-    state().deferred().step();
-    deletesLeft = state().settings().step();
+  protected void beginEntry(CommittedEntry entry) {
+    state().recordTermStart(entry.term(), entry.stampMillis());
+    compaction.autoCompact();
+    compaction.removeNextBatch();
+    state().deferredDeletes().moveNextBatch();
+    deletesLeft = state().settings().cleanupBatchSize();
   }
 
   @Override
-  protected void sweep(ExpiryIndex.Due due) {
+  protected void sweep(ExpiryIndex.DueEntry due) {
     switch (RecordKeys.area(due.recordKey())) {
       case MvccKeys.SESSION -> sessions.sweep(due);
       case MvccKeys.LEASE -> {
@@ -102,12 +102,12 @@ public final class MvccStateMachine extends EngineStateMachine<MvccState> {
   }
 
   @Override
-  protected byte[] answer(byte[] query, long groupMillis) {
+  protected byte[] executeQuery(byte[] query, long groupMillis) {
     return queries.execute(query, groupMillis).toByteArray();
   }
 
   @Override
-  protected void changed() {
+  protected void onStateChanged() {
     stats = currentStats();
   }
 
@@ -154,7 +154,7 @@ public final class MvccStateMachine extends EngineStateMachine<MvccState> {
     // Lease TTLs restart at a term's first timestamped entry, so that entry must not wait for a
     // client's write.
     if (state.hasHistoryToRemove()
-        || state.deferred().mayExist()
+        || state.deferredDeletes().mayExist()
         || (state.awaitsTermStart() && !leases.isEmpty())) {
       return Optional.of(new Wake(0, tick(applied().index())));
     }

@@ -39,7 +39,7 @@ final class RangeReader {
       this.bytes = bytes;
     }
 
-    boolean isSpent() {
+    boolean isExhausted() {
       return keys <= 0 || bytes <= 0;
     }
 
@@ -48,7 +48,7 @@ final class RangeReader {
       bytes -= moreBytes;
     }
 
-    private void giveBack(int lessBytes) {
+    private void refund(int lessBytes) {
       bytes += lessBytes;
     }
   }
@@ -58,39 +58,39 @@ final class RangeReader {
    *
    * @param next the first key that was not read, or null if the range is complete
    */
-  record Part(RangeResponse.Builder response, long revision, @Nullable ByteString next) {}
+  record Chunk(RangeResponse.Builder response, long revision, @Nullable ByteString next) {}
 
   /**
    * Reads a range until the budget is exhausted.
    *
    * @throws RefusedException if the request has no key, or its revision cannot be read
    */
-  Part read(RangeRequest range, ReadBudget budget) {
+  Chunk read(RangeRequest range, ReadBudget budget) {
     long revision = revisionOf(range);
-    Reading reading = new Reading(range, budget);
-    keys.scan(KeyInterval.of(range.getKey(), range.getRangeEnd()), revision, reading::visit);
-    return new Part(reading.response(), revision, reading.next);
+    ResultCollector collector = new ResultCollector(range, budget);
+    keys.scan(KeyInterval.of(range.getKey(), range.getRangeEnd()), revision, collector::visit);
+    return new Chunk(collector.response(), revision, collector.next);
   }
 
   /**
    * Like {@link #read}, but uses cached counts for keys that are only counted. Where the result
    * ends then depends on earlier queries, so only queries may use this method.
    */
-  Part readPage(RangeRequest range, ReadBudget budget) {
+  Chunk readPage(RangeRequest range, ReadBudget budget) {
     long revision = revisionOf(range);
     KeyInterval interval = KeyInterval.of(range.getKey(), range.getRangeEnd());
-    Reading reading = new Reading(range, budget);
-    keys.scan(interval, revision, reading::visitUntilOnlyCounting);
-    if (reading.next == null || !reading.onlyCounts()) {
-      return new Part(reading.response(), revision, reading.next);
+    ResultCollector collector = new ResultCollector(range, budget);
+    keys.scan(interval, revision, collector::visitUntilOnlyCounting);
+    if (collector.next == null || !collector.onlyCounts()) {
+      return new Chunk(collector.response(), revision, collector.next);
     }
-    KeyCounts.Count rest =
+    KeyCounts.Count remaining =
         counts.count(
-            interval.startingAt(reading.next),
+            interval.startingAt(collector.next),
             revision,
             new ReadBudget(MAX_COUNTED_KEYS, MAX_COUNTED_BYTES));
-    reading.count += rest.keys();
-    return new Part(reading.response(), revision, rest.next());
+    collector.count += remaining.keys();
+    return new Chunk(collector.response(), revision, remaining.next());
   }
 
   private long revisionOf(RangeRequest range) {
@@ -111,7 +111,7 @@ final class RangeReader {
     }
   }
 
-  private static final class Reading {
+  private static final class ResultCollector {
     /** A sorted result is trimmed once it exceeds the limit by this many keys. */
     private static final int MAX_SURPLUS = 1_000;
 
@@ -128,7 +128,7 @@ final class RangeReader {
     private boolean more;
     private @Nullable ByteString next;
 
-    Reading(RangeRequest range, ReadBudget budget) {
+    ResultCollector(RangeRequest range, ReadBudget budget) {
       this.range = range;
       this.budget = budget;
       this.order = order(range);
@@ -154,7 +154,7 @@ final class RangeReader {
     }
 
     boolean visit(ByteString key, VersionedValue value) {
-      if (budget.isSpent()) {
+      if (budget.isExhausted()) {
         next = key;
         return false;
       }
@@ -188,7 +188,7 @@ final class RangeReader {
     private void sortAndTrim(Comparator<KeyValue> by) {
       found.sort(by);
       while (found.size() > limit) {
-        budget.giveBack(found.removeLast().getSerializedSize());
+        budget.refund(found.removeLast().getSerializedSize());
         more = true;
       }
     }

@@ -52,7 +52,7 @@ final class Transactions {
    * Validates and executes a transaction.
    *
    * @param mayDefer whether a large delete may move its values to the history later ({@link
-   *     DeferredMoves})
+   *     DeferredDeletes})
    * @throws RefusedException if the transaction is rejected, possibly after some of its writes
    */
   TxnResponse execute(TxnRequest txn, boolean mayDefer) {
@@ -64,24 +64,24 @@ final class Transactions {
     private final RangeReader.ReadBudget budget =
         new RangeReader.ReadBudget(MAX_KEYS, state.settings().maxResultBytes());
 
-    private final RangeReader.ReadBudget deletes;
+    private final RangeReader.ReadBudget deleteBudget;
     private final boolean mayDefer;
     private long deletedBytes;
 
     /**
      * The comparison result of the transaction and of each nested transaction, in execution order.
      */
-    private final Deque<Boolean> decisions = new ArrayDeque<>();
+    private final Deque<Boolean> comparisonResults = new ArrayDeque<>();
 
     Execution(boolean mayDefer) {
       this.mayDefer = mayDefer;
-      this.deletes =
+      this.deleteBudget =
           new RangeReader.ReadBudget(
               state.settings().maxChanges(), VersionedStore.maxDeletedBytes(mayDefer));
     }
 
     TxnResponse run(TxnRequest txn) {
-      decide(txn);
+      evaluateComparisons(txn);
       state.beginRevision();
       return execute(txn);
     }
@@ -90,26 +90,26 @@ final class Transactions {
      * Evaluates all comparisons up front, so that nested transactions also see the state before the
      * first write.
      */
-    private void decide(TxnRequest txn) {
-      boolean holds = true;
+    private void evaluateComparisons(TxnRequest txn) {
+      boolean succeeded = true;
       for (Compare compare : txn.getCompareList()) {
-        holds = holds && holds(compare);
+        succeeded = succeeded && matches(compare);
       }
-      decisions.add(holds);
-      for (RequestOp operation : branch(txn, holds)) {
+      comparisonResults.add(succeeded);
+      for (RequestOp operation : branch(txn, succeeded)) {
         if (operation.hasRequestTxn()) {
-          decide(operation.getRequestTxn());
+          evaluateComparisons(operation.getRequestTxn());
         }
       }
     }
 
-    private static List<RequestOp> branch(TxnRequest txn, boolean holds) {
-      return holds ? txn.getSuccessList() : txn.getFailureList();
+    private static List<RequestOp> branch(TxnRequest txn, boolean succeeded) {
+      return succeeded ? txn.getSuccessList() : txn.getFailureList();
     }
 
-    private boolean holds(Compare compare) {
+    private boolean matches(Compare compare) {
       if (compare.getRangeEnd().isEmpty()) {
-        return holds(compare, store.get(compare.getKey()));
+        return matches(compare, store.get(compare.getKey()));
       }
       boolean[] empty = {true};
       boolean[] all = {true};
@@ -119,13 +119,13 @@ final class Transactions {
           (key, value) -> {
             spend(budget, 0);
             empty[0] = false;
-            all[0] = holds(compare, value);
+            all[0] = matches(compare, value);
             return all[0];
           });
-      return empty[0] ? holds(compare, null) : all[0];
+      return empty[0] ? matches(compare, null) : all[0];
     }
 
-    private static boolean holds(Compare compare, @Nullable VersionedValue value) {
+    private static boolean matches(Compare compare, @Nullable VersionedValue value) {
       if (value == null && compare.getTarget() == Compare.CompareTarget.VALUE) {
         return false; // value comparisons fail for a missing key, even NOT_EQUAL
       }
@@ -151,9 +151,9 @@ final class Transactions {
     }
 
     private TxnResponse execute(TxnRequest txn) {
-      boolean holds = decisions.remove();
-      TxnResponse.Builder response = TxnResponse.newBuilder().setSucceeded(holds);
-      for (RequestOp operation : branch(txn, holds)) {
+      boolean succeeded = comparisonResults.remove();
+      TxnResponse.Builder response = TxnResponse.newBuilder().setSucceeded(succeeded);
+      for (RequestOp operation : branch(txn, succeeded)) {
         ResponseOp.Builder result = response.addResponsesBuilder();
         switch (operation.getRequestCase()) {
           case REQUEST_RANGE -> result.setResponseRange(range(operation.getRequestRange()));
@@ -172,7 +172,7 @@ final class Transactions {
     }
 
     private RangeResponse range(RangeRequest range) {
-      RangeReader.Part read = ranges.read(range, budget);
+      RangeReader.Chunk read = ranges.read(range, budget);
       if (read.next() != null) {
         throw tooLarge();
       }
@@ -201,9 +201,9 @@ final class Transactions {
 
     private DeleteRangeResponse delete(DeleteRangeRequest delete) {
       DeleteRangeResponse.Builder response = DeleteRangeResponse.newBuilder();
-      KeyInterval rest = KeyInterval.of(delete.getKey(), delete.getRangeEnd());
-      while (rest != null) {
-        rest = deletePart(rest, delete.getPrevKv(), response);
+      KeyInterval remaining = KeyInterval.of(delete.getKey(), delete.getRangeEnd());
+      while (remaining != null) {
+        remaining = deleteChunk(remaining, delete.getPrevKv(), response);
       }
       return response.setHeader(header()).build();
     }
@@ -212,37 +212,39 @@ final class Transactions {
      * Deletes as many keys as may be held in memory together. Returns the remaining interval, or
      * null if the delete is complete.
      */
-    private @Nullable KeyInterval deletePart(
-        KeyInterval interval, boolean previous, DeleteRangeResponse.Builder response) {
+    private @Nullable KeyInterval deleteChunk(
+        KeyInterval interval, boolean returnPrevious, DeleteRangeResponse.Builder response) {
       record Found(ByteString key, VersionedValue value) {}
-      List<Found> part = new ArrayList<>();
-      long[] room = {mayDefer ? VersionedStore.MOVED_AT_ONCE_BYTES : Long.MAX_VALUE};
+      List<Found> chunk = new ArrayList<>();
+      long[] bytesLeft = {mayDefer ? VersionedStore.DEFER_THRESHOLD_BYTES : Long.MAX_VALUE};
       keys.scan(
           interval,
           state.revision(),
           (key, value) -> {
-            spend(deletes, value.valueBytes());
-            spend(budget, previous ? value.valueBytes() : 0);
-            part.add(new Found(key, value));
-            room[0] -= value.valueBytes();
-            return room[0] > 0;
+            spend(deleteBudget, value.valueBytes());
+            spend(budget, returnPrevious ? value.valueBytes() : 0);
+            chunk.add(new Found(key, value));
+            bytesLeft[0] -= value.valueBytes();
+            return bytesLeft[0] > 0;
           });
-      for (Found found : part) {
+      for (Found found : chunk) {
         deletedBytes += found.value().valueBytes();
         store.delete(
             found.key(),
             found.value(),
-            mayDefer && deletedBytes > VersionedStore.MOVED_AT_ONCE_BYTES);
-        if (previous) {
+            mayDefer && deletedBytes > VersionedStore.DEFER_THRESHOLD_BYTES);
+        if (returnPrevious) {
           response.addPrevKvs(found.value().toProto(found.key(), true));
         }
       }
-      response.setDeleted(response.getDeleted() + part.size());
-      return room[0] > 0 ? null : interval.startingAt(KeyInterval.after(part.getLast().key()));
+      response.setDeleted(response.getDeleted() + chunk.size());
+      return bytesLeft[0] > 0
+          ? null
+          : interval.startingAt(KeyInterval.after(chunk.getLast().key()));
     }
 
     private static void spend(RangeReader.ReadBudget from, int bytes) {
-      if (from.isSpent()) {
+      if (from.isExhausted()) {
         throw tooLarge();
       }
       from.spend(bytes);

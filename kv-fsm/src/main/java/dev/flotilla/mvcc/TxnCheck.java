@@ -36,7 +36,7 @@ final class TxnCheck {
     return !contains(txn, EnumSet.of(RequestCase.REQUEST_PUT, RequestCase.REQUEST_DELETE_RANGE));
   }
 
-  static boolean puts(TxnRequest txn) {
+  static boolean containsPut(TxnRequest txn) {
     return contains(txn, EnumSet.of(RequestCase.REQUEST_PUT));
   }
 
@@ -94,7 +94,7 @@ final class TxnCheck {
    * The write set of a list of operations. A key must not be put twice, or both put and deleted. A
    * nested transaction may put a key in both branches, because only one of them is taken.
    */
-  private record Writes(Set<ByteString> puts, List<KeyInterval> deletes) {
+  private record Writes(Set<ByteString> containsPut, List<KeyInterval> deletes) {
 
     static Writes of(List<RequestOp> operations) {
       Writes writes = new Writes(new HashSet<>(), new ArrayList<>());
@@ -130,8 +130,8 @@ final class TxnCheck {
     private void addNested(TxnRequest txn) {
       Writes success = of(txn.getSuccessList());
       Writes failure = of(txn.getFailureList());
-      Set<ByteString> either = new HashSet<>(success.puts);
-      either.addAll(failure.puts);
+      Set<ByteString> either = new HashSet<>(success.containsPut);
+      either.addAll(failure.containsPut);
       addPuts(either);
       deletes.addAll(success.deletes);
       deletes.addAll(failure.deletes);
@@ -139,7 +139,7 @@ final class TxnCheck {
 
     private void addPuts(Set<ByteString> keys) {
       for (ByteString key : keys) {
-        if (!puts.add(key) || isDeleted(key)) {
+        if (!containsPut.add(key) || isDeleted(key)) {
           throw new RefusedException(Status.STATUS_DUPLICATE_KEY);
         }
       }

@@ -16,7 +16,7 @@ final class VersionedStore {
   /**
    * The value bytes that one revision moves to the history immediately, if it may defer the rest.
    */
-  static final int MOVED_AT_ONCE_BYTES = 2 << 20;
+  static final int DEFER_THRESHOLD_BYTES = 2 << 20;
 
   /** The maximum value bytes that one revision may delete without deferral. */
   private static final long MAX_MOVED_BYTES = 64L << 20;
@@ -63,7 +63,7 @@ final class VersionedStore {
   }
 
   @Nullable VersionedValue get(ByteString key) {
-    if (state.deferred().contains(key)) {
+    if (state.deferredDeletes().contains(key)) {
       return null;
     }
     byte[] record = state.get(MvccKeys.current(key));
@@ -77,7 +77,7 @@ final class VersionedStore {
    */
   void put(ByteString key, @Nullable VersionedValue before, ByteString value, long lease) {
     int offset = state.nextChange();
-    state.deferred().finish(key);
+    state.deferredDeletes().finish(key);
     long revision = state.revision();
     byte[] after =
         VersionedValue.encode(
@@ -87,38 +87,38 @@ final class VersionedStore {
             before == null ? 1 : before.version() + 1,
             lease,
             value);
-    change(key, before, after, offset);
-    link(key, before == null ? 0 : before.lease(), lease);
+    applyChange(key, before, after, offset);
+    updateLeaseAttachment(key, before == null ? 0 : before.lease(), lease);
     if (before == null) {
-      state.count(1, key.size() + value.size());
+      state.adjustCounts(1, key.size() + value.size());
     } else {
-      state.count(0, value.size() - before.valueBytes());
+      state.adjustCounts(0, value.size() - before.valueBytes());
     }
   }
 
   /**
    * Deletes a key that exists, in the revision that is being written.
    *
-   * @param defer whether a large value moves to the history later; see {@link DeferredMoves}
+   * @param defer whether a large value moves to the history later; see {@link DeferredDeletes}
    */
   void delete(ByteString key, VersionedValue before, boolean defer) {
     int offset = state.nextChange();
     if (defer && before.valueBytes() >= MIN_DEFERRED_BYTES) {
-      state.hashKey(StateDigest.change(MvccKeys.current(key), before.bytes(), null));
-      state.deferred().add(key, state.revision(), offset);
+      state.addToKeyspaceHash(StateDigest.change(MvccKeys.current(key), before.bytes(), null));
+      state.deferredDeletes().add(key, state.revision(), offset);
       addEvent(key, true, offset);
     } else {
-      change(key, before, null, offset);
+      applyChange(key, before, null, offset);
     }
-    link(key, before.lease(), 0);
-    state.count(-1, -key.size() - before.valueBytes());
+    updateLeaseAttachment(key, before.lease(), 0);
+    state.adjustCounts(-1, -key.size() - before.valueBytes());
   }
 
-  private void change(
+  private void applyChange(
       ByteString key, @Nullable VersionedValue before, byte @Nullable [] after, int offset) {
     byte[] current = MvccKeys.current(key);
     byte @Nullable [] replaced = before == null ? null : before.bytes();
-    state.hashKey(state.replace(current, replaced, after));
+    state.addToKeyspaceHash(state.replace(current, replaced, after));
     if (replaced != null) {
       state.replace(MvccKeys.past(key, state.revision(), offset), null, replaced);
     }
@@ -135,7 +135,7 @@ final class VersionedStore {
     state.replace(MvccKeys.event(state.revision(), offset), null, event);
   }
 
-  private void link(ByteString key, long before, long after) {
+  private void updateLeaseAttachment(ByteString key, long before, long after) {
     if (before == after) {
       return;
     }
@@ -152,7 +152,7 @@ final class VersionedStore {
    */
   @Nullable VersionedValue replacedBy(Change change) {
     byte[] record = state.get(MvccKeys.past(change.key(), change.revision(), change.offset()));
-    return record == null ? null : state.deferred().pastValue(change.key(), record);
+    return record == null ? null : state.deferredDeletes().pastValue(change.key(), record);
   }
 
   /** Returns the value that a put wrote. */
@@ -168,7 +168,7 @@ final class VersionedStore {
     state.scanArea(
         MvccKeys.past(change.key(), change.revision(), change.offset() + 1),
         (key, record) -> {
-          found[0] = state.deferred().pastValue(MvccKeys.userKeyOfPast(key), record);
+          found[0] = state.deferredDeletes().pastValue(MvccKeys.userKeyOfPast(key), record);
           return false;
         });
     VersionedValue written = found[0];

@@ -14,7 +14,7 @@ import dev.flotilla.proto.mvcc.v1.KeyValue;
  * @param version the number of writes since the key was created
  * @param lease the id of the attached lease, or 0 if there is none
  * @param bytes the encoded record
- * @param valueAt the index in {@code bytes} at which the value starts
+ * @param valueStart the index in {@code bytes} at which the value starts
  */
 record VersionedValue(
     long revision,
@@ -23,7 +23,7 @@ record VersionedValue(
     long version,
     long lease,
     byte[] bytes,
-    int valueAt) {
+    int valueStart) {
   private static final int FORMAT = 1;
 
   static VersionedValue parse(byte[] bytes) {
@@ -61,11 +61,11 @@ record VersionedValue(
   }
 
   int valueBytes() {
-    return bytes.length - valueAt;
+    return bytes.length - valueStart;
   }
 
   ByteString value() {
-    return UnsafeByteOperations.unsafeWrap(bytes, valueAt, valueBytes());
+    return UnsafeByteOperations.unsafeWrap(bytes, valueStart, valueBytes());
   }
 
   KeyValue toProto(ByteString key, boolean withValue) {

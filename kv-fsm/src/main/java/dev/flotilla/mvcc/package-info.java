@@ -34,7 +34,7 @@
  * remains, the state machine has the leader propose further entries. All keys of a lease are
  * deleted in one revision, up to {@code maxChanges} keys; later entries delete the rest. From
  * feature level 3 (the cluster-wide format version) on, a large delete leaves its values in place,
- * and later entries move them to the history ({@code DeferredMoves}).
+ * and later entries move them to the history ({@code DeferredDeletes}).
  *
  * <h2>Leases</h2>
  *

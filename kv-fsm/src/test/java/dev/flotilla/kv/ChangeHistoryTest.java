@@ -150,7 +150,7 @@ class ChangeHistoryTest {
 
     small.reset(0);
 
-    assertThat(small.state().getCompactRevision()).isOne();
+    assertThat(small.resultWithBounds().getCompactRevision()).isOne();
   }
 
   @Test

@@ -76,7 +76,7 @@ final class KeyPartsTest {
             splice(1, at(1, -1, "")),
             splice(1, at(0, 2, ""), at(1, 0, "")),
             splice(
-                1, at(0, 0, "x".repeat(TxnLimits.maxPartBytes(TxnLimits.EARLIER_MAX_BYTES) - 2))));
+                1, at(0, 0, "x".repeat(TxnLimits.maxPartBytes(TxnLimits.LEGACY_MAX_BYTES) - 2))));
     for (PartEdit edit : edits) {
       CommandResult result = replica.apply(txn(read("k"), change("h", "", content(3, "x"), edit)));
 

@@ -169,7 +169,7 @@ class KvArchitectureTest {
   void onlyTheRocksDbEngineTouchesTheFileSystem() {
     noClasses()
         .that()
-        .haveNameNotMatching(".*\\.engine\\.(Rocks|EngineFolders).*")
+        .haveNameNotMatching(".*\\.engine\\.(Rocks|EngineDirectory).*")
         .should()
         .dependOnClassesThat()
         .resideInAnyPackage("java.nio.file..", "java.nio.channels..", "org.rocksdb..")

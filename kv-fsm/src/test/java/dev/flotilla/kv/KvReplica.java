@@ -124,6 +124,10 @@ final class KvReplica implements AutoCloseable {
     StateAudit audit = machine.audit();
     KvStats stats = machine.stats();
     return new StateAudit(
-        machine.stateHash(), stats.keys(), stats.keyBytes(), audit.expected(), audit.expected());
+        machine.stateHash(),
+        stats.keys(),
+        stats.keyBytes(),
+        audit.expectedIndexHash(),
+        audit.expectedIndexHash());
   }
 }

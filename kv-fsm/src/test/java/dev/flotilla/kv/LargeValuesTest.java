@@ -180,7 +180,7 @@ final class LargeValuesTest {
     KvEngine restored = new InMemoryEngine(new SimulatedDisk(), "state");
     KvCopy old = new KvCopy(disk);
     new KvRestore(
-            new AppliedPosition(100, 1), 2, KvSettings.DEFAULT, OPTIONS.genesisSlots(), 1_000, 0)
+            new AppliedPosition(100, 1), 2, KvSettings.DEFAULT, OPTIONS.initialSlots(), 1_000, 0)
         .build(restored, _ -> Optional.of(old), _ -> {});
     replica = open(restored);
     bytesRead = 0;

@@ -106,7 +106,7 @@ final class LockLifeTest {
     KvRestore restore = restore(7_000);
     KvEngine engine = build(restore);
 
-    assertThat(restore.endTransactions(engine, cut())).isEqualTo(new KvRestore.Ended(1, 2));
+    assertThat(restore.endTransactions(engine, cut())).isEqualTo(new KvRestore.ResolvedLocks(1, 2));
 
     KvReplica restored = new KvReplica(engine, KvOptions.unassigned());
     assertThat(restored.machine.stats().lockedKeys() + restored.machine.stats().decisions())

@@ -197,7 +197,7 @@ final class RandomPartsTest {
   private void restore() {
     KvCopy old = new KvCopy(owner.engine);
     List<SlotRange> slots = List.of(new SlotRange(MoveSteps.SLOT, MoveSteps.SLOT + 1));
-    AppliedPosition origin = new AppliedPosition(old.highestNumber() + 1, 1);
+    AppliedPosition origin = new AppliedPosition(old.highestCounter() + 1, 1);
     KvRestore restore = new KvRestore(origin, ++epoch, KvSettings.DEFAULT, slots, 0, epoch);
     KvEngine engine = new InMemoryEngine(new SimulatedDisk(), "restored");
     restore.build(engine, _ -> Optional.of(old), _ -> {});

@@ -60,12 +60,13 @@ class RecordFormatTest {
                     .bytes()))
         .isEqualTo("02ac0201000076");
     Session session = new Session(5, 200);
-    session.remember(3, stored(1, new KeyResult(KeyResult.Code.OK, 300, true)), 2, 10, 6);
-    session.remember(
+    session.addResponse(3, stored(1, new KeyResult(KeyResult.Code.OK, 300, true)), 2, 10, 6);
+    session.addResponse(
         5, stored(-1, new KeyResult(KeyResult.Code.CONDITION_FAILED, 0, false)), 2, 10, 7);
     assertThat(hex(session.encode()))
         .isEqualTo("0207c801020201" + "040101ac02" + "02" + "07ffffffff0f0200");
-    session.remember(7, stored(300, new KeyResult(KeyResult.Code.NUMBER, 9, true, -2)), 6, 10, 7);
+    session.addResponse(
+        7, stored(300, new KeyResult(KeyResult.Code.NUMBER, 9, true, -2)), 6, 10, 7);
     assertThat(hex(session.encode()))
         .isEqualTo("0207c8010601" + "01" + "0cac020509" + "fffffffffffffffe");
     assertThat(
@@ -149,8 +150,8 @@ class RecordFormatTest {
     Session session = new Session(1, 2);
     for (int i = 0; i < 200; i++) {
       long seq = random.nextLong(1, 500);
-      if (!session.isOver(seq)) {
-        session.remember(
+      if (!session.isBelowFloor(seq)) {
+        session.addResponse(
             seq,
             stored(
                 random.nextInt(),
@@ -162,7 +163,7 @@ class RecordFormatTest {
       byte[] bytes = session.encode();
       Session decoded = Session.decode(bytes);
       assertThat(decoded.encode()).isEqualTo(bytes);
-      assertThat(decoded.answer(seq)).isEqualTo(session.answer(seq));
+      assertThat(decoded.response(seq)).isEqualTo(session.response(seq));
     }
   }
 

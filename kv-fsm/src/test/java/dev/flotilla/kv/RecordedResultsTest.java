@@ -209,7 +209,9 @@ final class RecordedResultsTest {
   private void restore(KvReplica from, long ttlShiftMillis) {
     run(10);
     KvCopy old = new KvCopy(from.engine);
-    hash("restores").putLong(old.expiredBy(from.nowMillis + 2_000)).putLong(old.highestNumber());
+    hash("restores")
+        .putLong(old.countExpiredBy(from.nowMillis + 2_000))
+        .putLong(old.highestCounter());
     try (KvEngine engine = new InMemoryEngine(new SimulatedDisk(), "restored")) {
       List<SlotRange> slots = List.of(new SlotRange(MoveSteps.SLOT, MoveSteps.SLOT + 1));
       new KvRestore(new AppliedPosition(1L << 54, 1), 20, SETTINGS, slots, ttlShiftMillis, 20)

@@ -21,13 +21,13 @@ class ResolveThrottleTest {
     ResolveThrottle throttle = new ResolveThrottle();
     Command large = resolve(TxnLimits.LARGE_BALLOT);
     for (int step = 0; step <= 50; step++) {
-      assertThat(throttle.delays(large, 0)).isFalse();
+      assertThat(throttle.shouldDelay(large, 0)).isFalse();
       throttle.add(1_000, Slots.COUNT / 2, 0);
     }
 
-    assertThat(throttle.delays(large, 199)).isTrue();
-    assertThat(throttle.delays(resolve(7), 199)).isFalse();
-    assertThat(throttle.delays(large, 200)).isFalse();
+    assertThat(throttle.shouldDelay(large, 199)).isTrue();
+    assertThat(throttle.shouldDelay(resolve(7), 199)).isFalse();
+    assertThat(throttle.shouldDelay(large, 200)).isFalse();
     assertThat(throttle.isActive()).isFalse();
   }
 
@@ -38,10 +38,10 @@ class ResolveThrottleTest {
     Command.Builder ofCoordinator = ofResolver.toBuilder();
     ofCoordinator.getResolveBuilder().setMaxRecords(400);
 
-    throttle.noteCoordinator(0);
+    throttle.recordCoordinatorStep(0);
 
-    assertThat(throttle.delays(ofCoordinator.build(), 999)).isFalse();
-    assertThat(throttle.delays(ofResolver, 999)).isTrue();
-    assertThat(throttle.delays(ofResolver, 1_000)).isFalse();
+    assertThat(throttle.shouldDelay(ofCoordinator.build(), 999)).isFalse();
+    assertThat(throttle.shouldDelay(ofResolver, 999)).isTrue();
+    assertThat(throttle.shouldDelay(ofResolver, 1_000)).isFalse();
   }
 }

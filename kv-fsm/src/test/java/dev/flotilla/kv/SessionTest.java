@@ -262,12 +262,12 @@ class SessionTest {
   @Test
   void aForgottenSessionTakesNoSpace() {
     replica.apply(put("k", "v"));
-    long before = replica.machine.audit().indexed();
+    long before = replica.machine.audit().actualIndexHash();
     replica.apply(from(CLIENT, 1, put("k", "v")));
-    assertThat(replica.machine.audit().indexed()).isNotEqualTo(before);
+    assertThat(replica.machine.audit().actualIndexHash()).isNotEqualTo(before);
     replica.tickAfter(TTL * 2);
     replica.tickAfter(RETIRED + TTL * 2);
-    assertThat(replica.machine.audit().indexed()).isEqualTo(before);
+    assertThat(replica.machine.audit().actualIndexHash()).isEqualTo(before);
     assertThat(replica.machine.wake()).isEmpty();
   }
 

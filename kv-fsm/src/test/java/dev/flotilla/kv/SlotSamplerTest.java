@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 final class SlotSamplerTest {
   private final SlotSampler sampler = new SlotSampler();
 
-  private SlotSampler.Busiest after(int requests, IntUnaryOperator slotOf) {
+  private SlotSampler.BusiestSlot after(int requests, IntUnaryOperator slotOf) {
     for (int i = 0; i < requests; i++) {
       sampler.count(slotOf.applyAsInt(i));
     }
@@ -20,12 +20,12 @@ final class SlotSamplerTest {
 
   @Test
   void theBusiestSlotIsFoundWithItsShareAndForgottenAfterwards() {
-    SlotSampler.Busiest busiest = after(100_000, i -> i % 10 < 4 ? 16_383 : i % 5_000);
+    SlotSampler.BusiestSlot busiest = after(100_000, i -> i % 10 < 4 ? 16_383 : i % 5_000);
 
     assertThat(busiest.slot()).isEqualTo(16_383);
     assertThat(busiest.share()).isCloseTo(0.4, within(0.07));
     assertThat(busiest.requests()).isCloseTo(100_000, withinPercentage(3));
-    assertThat(sampler.take()).isEqualTo(new SlotSampler.Busiest(0, 0, 0));
+    assertThat(sampler.take()).isEqualTo(new SlotSampler.BusiestSlot(0, 0, 0));
   }
 
   @Test
@@ -43,10 +43,10 @@ final class SlotSamplerTest {
   @Test
   void readsFromCachesCountByTheirNumberAndNotByTheirSamples() {
     for (int i = 0; i < 10_000; i++) {
-      sampler.countAll(3, List.of(7, 7, 7));
+      sampler.countReported(3, List.of(7, 7, 7));
     }
-    sampler.countAll(10_000, List.of(1, 2, 3, 4));
-    SlotSampler.Busiest busiest = after(20_000, i -> i % 5_000);
+    sampler.countReported(10_000, List.of(1, 2, 3, 4));
+    SlotSampler.BusiestSlot busiest = after(20_000, i -> i % 5_000);
 
     assertThat(sampler.reported()).isEqualTo(40_000);
     assertThat(busiest.slot()).isEqualTo(7);

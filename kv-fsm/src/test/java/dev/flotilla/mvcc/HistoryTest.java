@@ -114,12 +114,12 @@ class HistoryTest {
     }
     List<RangeRequest.Builder> ranges =
         List.of(
-            MvccRequests.everything(),
-            MvccRequests.everything().setLimit(12_000),
-            MvccRequests.everything().setLimit(10_000).setKeysOnly(true),
-            MvccRequests.everything().setCountOnly(true),
-            MvccRequests.everything().setLimit(7).setSortOrder(RangeRequest.SortOrder.DESCEND),
-            MvccRequests.everything()
+            MvccRequests.allKeys(),
+            MvccRequests.allKeys().setLimit(12_000),
+            MvccRequests.allKeys().setLimit(10_000).setKeysOnly(true),
+            MvccRequests.allKeys().setCountOnly(true),
+            MvccRequests.allKeys().setLimit(7).setSortOrder(RangeRequest.SortOrder.DESCEND),
+            MvccRequests.allKeys()
                 .setKeysOnly(true)
                 .setLimit(3)
                 .setSortTarget(RangeRequest.SortTarget.VALUE));
@@ -163,7 +163,7 @@ class HistoryTest {
       store.apply(MvccRequests.txn(MvccRequests.put("a", "" + i)));
     }
     for (long revision : new long[] {2, 3, 150, 301, 302}) {
-      assertThat(store.range(MvccRequests.everything().setRevision(revision)).getKvsList())
+      assertThat(store.range(MvccRequests.allKeys().setRevision(revision)).getKvsList())
           .as("at %d", revision)
           .extracting(kv -> kv.getKey().toStringUtf8() + kv.getValue().toStringUtf8())
           .containsExactly("a" + (revision - 2), "b0");
@@ -182,7 +182,7 @@ class HistoryTest {
     assertThat(refused.getCompactRevision()).isEqualTo(newest);
     assertThat(store.events(newest, 0).getEvents().getEventsCount()).isEqualTo(1);
     assertThat(store.work()).isEqualTo(10);
-    assertThat(store.range(MvccRequests.everything().setRevision(newest)).getCount()).isEqualTo(3);
+    assertThat(store.range(MvccRequests.allKeys().setRevision(newest)).getCount()).isEqualTo(3);
     assertThat(store.machine.wake()).isEmpty();
   }
 
@@ -204,7 +204,7 @@ class HistoryTest {
     store.apply(MvccRequests.txn(MvccRequests.put("a", "old"), MvccRequests.put("b", "old")));
     RequestOp[] replace = {MvccRequests.deleteAll(), MvccRequests.put("a", "new")};
     assertThat(store.apply(MvccRequests.txn(replace)).getStatus()).isEqualTo(Status.STATUS_OK);
-    assertThat(store.range(MvccRequests.everything()).getKvsList())
+    assertThat(store.range(MvccRequests.allKeys()).getKvsList())
         .singleElement()
         .satisfies(kv -> {
           assertThat(kv.getVersion()).isEqualTo(1);
@@ -216,8 +216,8 @@ class HistoryTest {
     store.apply(MvccRequests.txn(replace));
     assertThat(store.events(3, 0).getEvents().getEvents(2).getKv().getValue().toStringUtf8())
         .isEqualTo("new");
-    assertThat(store.range(MvccRequests.everything().setRevision(2)).getCount()).isEqualTo(2);
-    assertThat(store.range(MvccRequests.everything().setRevision(3)).getCount()).isEqualTo(1);
+    assertThat(store.range(MvccRequests.allKeys().setRevision(2)).getCount()).isEqualTo(2);
+    assertThat(store.range(MvccRequests.allKeys().setRevision(3)).getCount()).isEqualTo(1);
   }
 
   @Test
@@ -236,7 +236,7 @@ class HistoryTest {
 
     assertThat(store.revision()).isEqualTo(5_015);
     assertThat(store.events(5_013, 0).getStatus()).isEqualTo(Status.STATUS_COMPACTED);
-    assertThat(store.range(MvccRequests.everything().setRevision(5_014)).getCount()).isEqualTo(1);
+    assertThat(store.range(MvccRequests.allKeys().setRevision(5_014)).getCount()).isEqualTo(1);
   }
 
   @Test

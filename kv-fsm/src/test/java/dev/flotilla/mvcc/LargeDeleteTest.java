@@ -79,7 +79,7 @@ final class LargeDeleteTest {
 
     assertThat(result.getTxn().getResponses(0).getResponseDeleteRange().getDeleted())
         .isEqualTo(100);
-    assertThat(store.range(MvccRequests.everything()).getCount()).isZero();
+    assertThat(store.range(MvccRequests.allKeys()).getCount()).isZero();
     assertThat(store.events(result.getRevision(), 0).getEvents().getEventsCount()).isEqualTo(100);
     assertThat(store.work()).as("entries that move the values").isGreaterThan(20);
     assertConsistent();
@@ -107,7 +107,7 @@ final class LargeDeleteTest {
         assertThat(events(store, oldest).equals(events(atOnce, oldest))).isTrue();
         for (long revision : new long[] {0, oldest}) {
           RangeRequest.Builder last =
-              MvccRequests.everything().setKey(utf8("k014")).setRevision(revision);
+              MvccRequests.allKeys().setKey(utf8("k014")).setRevision(revision);
           assertThat(store.range(last).equals(atOnce.range(last))).isTrue();
         }
         assertThat(store.apply(next)).isEqualTo(atOnce.apply(next));
@@ -129,7 +129,7 @@ final class LargeDeleteTest {
     store.work();
 
     assertThat(result.getStatus()).isEqualTo(Status.STATUS_LEASE_NOT_FOUND);
-    assertThat(store.range(MvccRequests.everything().setCountOnly(true)).getCount()).isEqualTo(8);
+    assertThat(store.range(MvccRequests.allKeys().setCountOnly(true)).getCount()).isEqualTo(8);
     assertConsistent();
   }
 

@@ -48,7 +48,7 @@ class LimitsTest {
                         .setKey(MvccRequests.utf8("k"))
                         .setValue(MvccRequests.utf8("mine"))
                         .setPrevKv(true)),
-                MvccRequests.range(MvccRequests.everything())),
+                MvccRequests.range(MvccRequests.allKeys())),
             5,
             1);
     CommandResult answer = store.apply(command);
@@ -68,7 +68,7 @@ class LimitsTest {
     assertThat(store.apply(command).getStatus()).isEqualTo(Status.STATUS_LEASE_NOT_FOUND);
     store.apply(MvccRequests.grant(7, 100));
     assertThat(store.apply(command).getStatus()).isEqualTo(Status.STATUS_LEASE_NOT_FOUND);
-    assertThat(store.range(MvccRequests.everything()).getCount()).isZero();
+    assertThat(store.range(MvccRequests.allKeys()).getCount()).isZero();
   }
 
   @Test
@@ -98,7 +98,7 @@ class LimitsTest {
     }
     assertThat(store.apply(MvccRequests.txn(MvccRequests.deleteAll())).getStatus())
         .isEqualTo(Status.STATUS_TOO_LARGE);
-    assertThat(store.range(MvccRequests.everything()).getCount()).isEqualTo(11);
+    assertThat(store.range(MvccRequests.allKeys()).getCount()).isEqualTo(11);
     store.apply(MvccRequests.txn(MvccRequests.delete("k1")));
     assertThat(store.apply(MvccRequests.txn(MvccRequests.deleteAll())).getStatus())
         .isEqualTo(Status.STATUS_OK);
@@ -109,9 +109,9 @@ class LimitsTest {
     for (int i = 0; i < 3; i++) {
       store.apply(MvccRequests.txn(MvccRequests.put("k" + i, "v".repeat(15_000))));
     }
-    RequestOp all = MvccRequests.range(MvccRequests.everything());
+    RequestOp all = MvccRequests.range(MvccRequests.allKeys());
     assertThat(store.apply(MvccRequests.txn(all)).getStatus()).isEqualTo(Status.STATUS_TOO_LARGE);
-    assertThat(store.range(MvccRequests.everything()).getKvsCount()).isEqualTo(3);
+    assertThat(store.range(MvccRequests.allKeys()).getKvsCount()).isEqualTo(3);
     assertThat(store.apply(MvccRequests.txn(MvccRequests.put("k", "v".repeat(60_000)))).getStatus())
         .isEqualTo(Status.STATUS_TOO_LARGE);
   }
@@ -121,7 +121,7 @@ class LimitsTest {
     for (int i = 0; i < 3; i++) {
       store.apply(MvccRequests.txn(MvccRequests.put("k" + i, "v".repeat(15_000))));
     }
-    Query.Builder query = Query.newBuilder().setRange(MvccRequests.everything());
+    Query.Builder query = Query.newBuilder().setRange(MvccRequests.allKeys());
 
     RangePage small = store.query(query.setPageBytes(20_000)).getRange();
 
@@ -133,15 +133,15 @@ class LimitsTest {
   @Test
   void operationsAreCountedThroughNestedTransactions() {
     TxnRequest.Builder txn = TxnRequest.newBuilder();
-    txn.addAllSuccess(Collections.nCopies(128, MvccRequests.range(MvccRequests.everything())));
+    txn.addAllSuccess(Collections.nCopies(128, MvccRequests.range(MvccRequests.allKeys())));
     assertThat(store.apply(MvccRequests.txn(txn)).getStatus()).isEqualTo(Status.STATUS_OK);
     txn.addFailure(
         RequestOp.newBuilder()
             .setRequestTxn(
-                TxnRequest.newBuilder().addSuccess(MvccRequests.range(MvccRequests.everything()))));
+                TxnRequest.newBuilder().addSuccess(MvccRequests.range(MvccRequests.allKeys()))));
     assertThat(store.apply(MvccRequests.txn(txn)).getStatus())
         .isEqualTo(Status.STATUS_TOO_MANY_OPERATIONS);
-    txn.clearFailure().addSuccess(MvccRequests.range(MvccRequests.everything()));
+    txn.clearFailure().addSuccess(MvccRequests.range(MvccRequests.allKeys()));
     assertThat(store.apply(MvccRequests.txn(txn)).getStatus())
         .isEqualTo(Status.STATUS_TOO_MANY_OPERATIONS);
   }
@@ -152,7 +152,7 @@ class LimitsTest {
       store.apply(MvccRequests.txn(MvccRequests.put("k%02d".formatted(i), "v")));
     }
     RangeRequest.Builder oldest =
-        MvccRequests.everything().setSortTargetValue(2).setSortOrderValue(2).setLimit(2);
+        MvccRequests.allKeys().setSortTargetValue(2).setSortOrderValue(2).setLimit(2);
     assertThat(store.range(oldest).getKvsList())
         .extracting(kv -> kv.getKey().toStringUtf8())
         .containsExactly("k49", "k48");
@@ -200,7 +200,7 @@ class LimitsTest {
     Query.Builder query =
         Query.newBuilder().setTxn(TxnRequest.newBuilder().addFailure(MvccRequests.put("k", "v")));
     assertThat(store.query(query).getStatus()).isEqualTo(Status.STATUS_INVALID);
-    query.setTxn(TxnRequest.newBuilder().addSuccess(MvccRequests.range(MvccRequests.everything())));
+    query.setTxn(TxnRequest.newBuilder().addSuccess(MvccRequests.range(MvccRequests.allKeys())));
     assertThat(store.query(query).getTxn().getSucceeded()).isTrue();
   }
 

@@ -56,7 +56,7 @@ class RandomOperationsTest {
         boolean newTerm = random.nextInt(40) == 0;
         term += newTerm ? 1 : 0;
         long stamp = newTerm && random.nextBoolean() ? 0 : millis;
-        model.begin(term, stamp);
+        model.beginEntry(term, stamp);
         List<byte[]> commands = new ArrayList<>();
         List<CommandResult> expected = new ArrayList<>();
         for (int i = random.nextInt(4); i > 0; i--) {

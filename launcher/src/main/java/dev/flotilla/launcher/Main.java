@@ -27,7 +27,7 @@ public final class Main {
   private static final Path COMMAND_LINE = Path.of("/proc/self/cmdline");
 
   /** The commands that run a server, and may therefore log to standard output. */
-  private static final List<String> SERVERS = List.of("up", "node", "balancer");
+  private static final List<String> SERVER_COMMANDS = List.of("up", "node", "balancer");
 
   private Main() {}
 
@@ -44,22 +44,22 @@ public final class Main {
     System.setOut(new PrintStream(output, true, StandardCharsets.UTF_8));
     System.setErr(
         new PrintStream(new FileOutputStream(FileDescriptor.err), true, StandardCharsets.UTF_8));
-    PrintStream result = System.out;
+    PrintStream stdout = System.out;
     Terminal terminal = Terminal.system(System.getenv());
-    if (arguments.length == 0 || !SERVERS.contains(arguments[0])) {
+    if (arguments.length == 0 || !SERVER_COMMANDS.contains(arguments[0])) {
       System.setOut(System.err); // Keeps library warnings out of the command's output.
     }
     Runtime.getRuntime().addShutdownHook(new Thread(() -> reportInterruption(terminal)));
     int code;
     try {
-      code = CommandTree.execute(terminal, utf8(arguments, Files.readAllBytes(COMMAND_LINE)));
+      code = CommandTree.execute(terminal, decodeUtf8(arguments, Files.readAllBytes(COMMAND_LINE)));
     } catch (CharacterCodingException e) {
       System.err.println("error: An argument is not UTF-8 text.");
       code = ExitCode.USAGE;
     } catch (IOException e) {
       code = CommandTree.execute(terminal, arguments);
     }
-    result.flush();
+    stdout.flush();
     // Libraries may leave non-daemon threads behind, which would keep the JVM alive after a return.
     System.exit(output.exitCode(code));
   }
@@ -81,23 +81,26 @@ public final class Main {
    *
    * @param commandLine the process's raw command line, with a zero byte after each argument
    */
-  static String[] utf8(String[] arguments, byte[] commandLine) throws CharacterCodingException {
+  static String[] decodeUtf8(String[] arguments, byte[] commandLine)
+      throws CharacterCodingException {
     if (Stream.of(arguments).allMatch(text -> text.chars().allMatch(c -> c < 0x80))) {
       return arguments;
     }
-    List<String> words = new ArrayList<>();
+    List<String> rawArguments = new ArrayList<>();
     int from = 0;
     for (int at = 0; at < commandLine.length; at++) {
       if (commandLine[at] == 0) {
-        words.add(new String(commandLine, from, at - from, StandardCharsets.ISO_8859_1));
+        rawArguments.add(new String(commandLine, from, at - from, StandardCharsets.ISO_8859_1));
         from = at + 1;
       }
     }
     String[] decoded = new String[arguments.length];
     for (int i = 0; i < arguments.length; i++) {
-      byte[] word =
-          words.get(words.size() - arguments.length + i).getBytes(StandardCharsets.ISO_8859_1);
-      decoded[i] = StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(word)).toString();
+      byte[] bytes =
+          rawArguments
+              .get(rawArguments.size() - arguments.length + i)
+              .getBytes(StandardCharsets.ISO_8859_1);
+      decoded[i] = StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
     }
     return decoded;
   }

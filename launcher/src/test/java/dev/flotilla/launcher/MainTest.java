@@ -16,14 +16,14 @@ class MainTest {
   @Test
   void argumentsAreUtf8WhateverTheLocale() throws CharacterCodingException {
     byte[] commandLine = "java\0Main\0set\0дом\0\0".getBytes(StandardCharsets.UTF_8);
-    assertThat(Main.utf8(new String[] {"set", "\ufffd\ufffd\ufffd", ""}, commandLine))
+    assertThat(Main.decodeUtf8(new String[] {"set", "\ufffd\ufffd\ufffd", ""}, commandLine))
         .containsExactly("set", "дом", "");
   }
 
   @Test
   void argumentsThatAreNoUtf8AreRefused() {
     byte[] commandLine = {'s', 'e', 't', 0, (byte) 0xff, 0};
-    assertThatThrownBy(() -> Main.utf8(new String[] {"set", "\ufffd"}, commandLine))
+    assertThatThrownBy(() -> Main.decodeUtf8(new String[] {"set", "\ufffd"}, commandLine))
         .isInstanceOf(CharacterCodingException.class);
   }
 

@@ -2,8 +2,8 @@ package dev.flotilla.balancer;
 
 import dev.flotilla.balancer.access.AccessSource;
 import dev.flotilla.balancer.access.JwtOptions;
-import dev.flotilla.balancer.gate.AuditTrail;
-import dev.flotilla.balancer.gate.GateLimits;
+import dev.flotilla.balancer.admission.AdmissionLimits;
+import dev.flotilla.balancer.admission.AuditTrail;
 import dev.flotilla.balancer.http.HttpOptions;
 import dev.flotilla.balancer.operator.LocalNodes;
 import dev.flotilla.balancer.redis.RedisOptions;
@@ -46,7 +46,7 @@ public record BalancerOptions(
     List<EtcdOptions> etcd,
     @Nullable RedisOptions redis,
     String version,
-    GateLimits limits,
+    AdmissionLimits limits,
     RouterOptions routing,
     @Nullable AccessSource access,
     @Nullable JwtOptions jwt,

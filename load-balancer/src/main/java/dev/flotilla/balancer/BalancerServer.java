@@ -6,13 +6,13 @@ import dev.flotilla.balancer.access.ClusterAccess;
 import dev.flotilla.balancer.access.JwtKeys;
 import dev.flotilla.balancer.access.JwtOptions;
 import dev.flotilla.balancer.access.JwtVerifier;
+import dev.flotilla.balancer.admission.AdmissionControl;
+import dev.flotilla.balancer.admission.AuditTrail;
 import dev.flotilla.balancer.cache.CacheLoops;
 import dev.flotilla.balancer.cache.CacheMetrics;
 import dev.flotilla.balancer.etcd.BalancerList;
 import dev.flotilla.balancer.etcd.EtcdServices;
 import dev.flotilla.balancer.etcd.server.EtcdServer;
-import dev.flotilla.balancer.gate.AuditTrail;
-import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.http.WebServer;
 import dev.flotilla.balancer.load.ClusterLoad;
 import dev.flotilla.balancer.load.LoadMetrics;
@@ -50,7 +50,7 @@ import dev.flotilla.control.cluster.GrpcHeartbeats;
 import dev.flotilla.control.cluster.LayoutRefresh;
 import dev.flotilla.control.health.BalancerHeartbeats;
 import dev.flotilla.control.health.HealthSettings;
-import dev.flotilla.control.load.GrpcLoadBoards;
+import dev.flotilla.control.load.GrpcLoadAggregatorCalls;
 import dev.flotilla.control.operations.ClusterOperations;
 import dev.flotilla.control.source.ClusterSource;
 import dev.flotilla.control.source.GrpcClusterSource;
@@ -98,7 +98,7 @@ public final class BalancerServer implements AutoCloseable {
    */
   private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(2);
 
-  private static final Duration READY_CHECK = Duration.ofSeconds(2);
+  private static final Duration READY_CHECK_INTERVAL = Duration.ofSeconds(2);
   private static final int MAX_READY_CHECKS = 15;
 
   private final WebServer web;
@@ -153,14 +153,14 @@ public final class BalancerServer implements AutoCloseable {
     closers.push(connections::close);
     RouterEnvironment environment =
         new RouterEnvironment(System::nanoTime, timer, new SecureRandom());
-    RequestMetrics requests = new RequestMetrics(registry, Map.of());
+    RequestMetrics requestMetrics = new RequestMetrics(registry, Map.of());
     Router router =
         new Router(
             cluster,
             connections,
             environment,
             options.routing().withDefaultTimeout(options.limits().maxTimeout()),
-            requests,
+            requestMetrics,
             Coordinator::new);
     // Transactions release their locks after responding, so let them finish before the connections
     // close.
@@ -177,11 +177,11 @@ public final class BalancerServer implements AutoCloseable {
             new CacheMetrics(registry));
     closers.push(loops::close);
     router.readThrough(loops);
-    LayoutMetrics gauges = new LayoutMetrics(registry, cluster, router::breakers);
+    LayoutMetrics layoutMetrics = new LayoutMetrics(registry, cluster, router::breakers);
     router.onChange(layout -> {
-      requests.follow(
+      requestMetrics.updateGroups(
           layout.groups().stream().collect(Collectors.toMap(GroupView::id, GroupView::name)));
-      gauges.follow(layout);
+      layoutMetrics.update(layout);
     });
     registerVersion(registry, options.version());
     options.process().bindTo(registry);
@@ -195,10 +195,10 @@ public final class BalancerServer implements AutoCloseable {
     closers.push(admin::close);
     GrpcHeartbeats heartbeats = new GrpcHeartbeats(network);
     closers.push(heartbeats::close);
-    BalancerHeartbeats links =
+    BalancerHeartbeats linkMonitor =
         new BalancerHeartbeats(router::layout, heartbeats, environment, HealthSettings.DEFAULT);
-    links.start();
-    AuditTrail audit = audit(options, router, network, registry, closers);
+    linkMonitor.start();
+    AuditTrail audit = createAuditTrail(options, router, network, registry, closers);
     Optional<MetaStore> meta = MetaStore.of(cluster.groups(), router, environment);
     BalancerMembership membership =
         meta.map(store ->
@@ -206,60 +206,64 @@ public final class BalancerServer implements AutoCloseable {
                     store,
                     options.self(),
                     () -> router.layout().level(),
-                    links::reachesMajority,
-                    links::isHostSilent,
+                    linkMonitor::reachesMajority,
+                    linkMonitor::isHostUnresponsive,
                     environment,
                     System::currentTimeMillis))
             .orElse(null);
-    ClusterLoad load = load(router, meta, network, closers);
+    ClusterLoad load = createLoadCollector(router, meta, network, closers);
     LoadMetrics.register(load, router::layout, registry.getPrometheusRegistry());
     ClusterWatch watch =
         new ClusterWatch(
             router,
-            monitor(admin),
+            createMonitor(admin),
             timer,
             System::currentTimeMillis,
             () -> new TrafficMeter(registry, router::inFlight, load.meter(), System::nanoTime),
-            audit::cluster);
+            audit::logClusterEvent);
     QuotaWatch quotas = new QuotaWatch(new RouterGroupCalls(router), environment);
     closers.push(quotas::close);
-    watch.showQuotas(quotas::last);
-    QuotaMetrics.register(registry.getPrometheusRegistry(), quotas::last);
+    watch.setQuotaSource(quotas::statuses);
+    QuotaMetrics.register(registry.getPrometheusRegistry(), quotas::statuses);
     SiteMetrics.register(registry.getPrometheusRegistry(), watch::sites);
     SiteMetrics.registerRoundTrips(registry.getPrometheusRegistry(), watch::roundTrips);
-    gauges.showMoves(watch::progress);
-    Consumer<ClusterView> health = new HealthMetrics(registry)::follow;
-    watch.onView(health.andThen(load::learn));
+    layoutMetrics.registerMoveGauges(watch::progress);
+    Consumer<ClusterView> health = new HealthMetrics(registry)::update;
+    watch.onView(health.andThen(load::updateDirectRate));
     AccessControl access =
         new AccessControl(
-            access(options, router, environment, closers), jwt(options.jwt(), closers));
-    Gate gate = new Gate(router, options.limits(), access, audit, registry);
-    Consumer<MetaCopy> learn =
+            createAccessSource(options, router, environment, closers),
+            createJwtVerifier(options.jwt(), closers));
+    AdmissionControl admission =
+        new AdmissionControl(router, options.limits(), access, audit, registry);
+    Consumer<MetaCopy> onMetadata =
         copy -> {
-          ClusterState.valueLimitOf(copy).ifPresent(gate::learnValueLimit);
-          watch.learn(copy);
-          quotas.learn(copy);
+          ClusterState.valueLimitOf(copy).ifPresent(admission::updateValueLimit);
+          watch.updateMetadata(copy);
+          quotas.updateMetadata(copy);
         };
-    meta.map(store -> store.follow(StateKeys.PREFIX, learn))
+    meta.map(store -> store.follow(StateKeys.PREFIX, onMetadata))
         .ifPresent(follower -> closers.push(follower::close));
     closers.push(
         BalancerTraces.start(
-            gate.recorder(),
+            admission.recorder(),
             options.version(),
             id -> router.layout().group(id).map(GroupView::name).orElse("")));
-    gate.recorder().addListener(load);
+    admission.recorder().addListener(load);
     KeyFeeds feeds = new KeyFeeds(router, router, environment, network.nextLoop());
     OperatorServices operator =
         new OperatorServices(
             admin,
-            monitor(admin),
+            createMonitor(admin),
             watch,
             load,
             quotas.survey(),
             router,
             meta.map(store ->
                     new ClusterOperations(
-                        StateStore.in(store), new AdminNodeCalls(admin), System::currentTimeMillis))
+                        StateStore.backedBy(store),
+                        new AdminNodeCalls(admin),
+                        System::currentTimeMillis))
                 .orElse(null),
             membership,
             options.localNodes(),
@@ -273,13 +277,14 @@ public final class BalancerServer implements AutoCloseable {
         Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("web").factory());
     closers.push(threads::shutdownNow); // Interrupts requests that are still waiting.
     BalancerWeb application =
-        new BalancerWeb(new WebServices(router, gate, feeds, operator, registry), threads);
+        new BalancerWeb(new WebServices(router, admission, feeds, operator, registry), threads);
     closers.push(application::close);
     if (options.redis() != null && options.redis().sentinel() != null) {
       ClassPreloader.preloadCommandPath(); // Must finish before /readyz can report readiness.
     }
     WebServer web =
-        WebServer.start(options.http(), application.routes(), application, gate, network, registry);
+        WebServer.start(
+            options.http(), application.routes(), application, admission, network, registry);
     closers.push(web::close);
     ClusterSource source = new GrpcClusterSource(cluster.clusterId(), seeds, network);
     closers.push(source::close);
@@ -299,7 +304,8 @@ public final class BalancerServer implements AutoCloseable {
               network.nextLoop(),
               network);
       EtcdServer server =
-          EtcdServer.start(etcd.http(), services, services.definitions(), gate, network, registry);
+          EtcdServer.start(
+              etcd.http(), services, services.definitions(), admission, network, registry);
       closers.push(server::close);
       // Closed before the server, because watches stay open until they are cancelled.
       closers.push(services::close);
@@ -310,10 +316,10 @@ public final class BalancerServer implements AutoCloseable {
               router,
               feeds::watch,
               environment,
-              gate,
+              admission,
               load,
               options.version(),
-              watch::keys,
+              watch::keyCount,
               quotas,
               membership);
       closers.push(
@@ -330,7 +336,7 @@ public final class BalancerServer implements AutoCloseable {
     watch.start();
     String machine = LocalHost.name().orElse(options.http().host());
     load.start(machine + ":" + web.port(), options.http().host());
-    startWhenReady(application, router, timer, MAX_READY_CHECKS);
+    startSpringWhenReady(application, router, timer, MAX_READY_CHECKS);
     log.info(
         "balancer of cluster {} listens on {}:{}, {} groups, ring epoch {}",
         cluster.clusterId(),
@@ -346,16 +352,16 @@ public final class BalancerServer implements AutoCloseable {
    * unless a request has already started the context. An earlier start would take CPU time from
    * nodes that are starting on the same machine.
    */
-  private static void startWhenReady(
+  private static void startSpringWhenReady(
       BalancerWeb application, Router router, ThreadTimer timer, int checksLeft) {
     boolean ready = router.groups().stream().allMatch(g -> g.isMeta() || g.leader() != null);
     timer.after(
-        READY_CHECK.toNanos(),
+        READY_CHECK_INTERVAL.toNanos(),
         () -> {
           if (ready || checksLeft == 0) {
             var _ = application.start();
           } else {
-            startWhenReady(application, router, timer, checksLeft - 1);
+            startSpringWhenReady(application, router, timer, checksLeft - 1);
           }
         });
   }
@@ -364,41 +370,43 @@ public final class BalancerServer implements AutoCloseable {
    * Creates the collector of load statistics. The collector gets a dedicated thread, so that
    * aggregation does not delay request timers.
    */
-  private static ClusterLoad load(
+  private static ClusterLoad createLoadCollector(
       Router router, Optional<MetaStore> meta, Network network, Deque<Runnable> closers) {
     ThreadTimer timer = new ThreadTimer("balancer-load");
     closers.push(timer::close);
-    GrpcLoadBoards boards = new GrpcLoadBoards(network);
-    closers.push(boards::close);
+    GrpcLoadAggregatorCalls aggregators = new GrpcLoadAggregatorCalls(network);
+    closers.push(aggregators::close);
     RouterEnvironment environment =
         new RouterEnvironment(System::nanoTime, timer, new SecureRandom());
     ClusterLoad load =
-        new ClusterLoad(router, meta.orElse(null), boards, environment, InstantSource.system());
+        new ClusterLoad(
+            router, meta.orElse(null), aggregators, environment, InstantSource.system());
     closers.push(load::close);
     return load;
   }
 
-  private static AuditTrail audit(
+  private static AuditTrail createAuditTrail(
       BalancerOptions options,
       Router router,
       Network network,
       PrometheusMeterRegistry registry,
       Deque<Runnable> closers) {
-    DeletionReporter nodes = new DeletionReporter(network, () -> router.layout().memberAddresses());
-    closers.push(nodes::close);
+    DeletionReporter reporter =
+        new DeletionReporter(network, () -> router.layout().memberAddresses());
+    closers.push(reporter::close);
     AuditTrail audit =
         new AuditTrail(
             options.audit(),
             options.auditSink(),
             deletion -> {
-              var _ = nodes.report(deletion);
+              var _ = reporter.report(deletion);
             },
             registry);
     closers.push(audit::close);
     return audit;
   }
 
-  private static AccessSource access(
+  private static AccessSource createAccessSource(
       BalancerOptions options,
       Router router,
       RouterEnvironment environment,
@@ -415,17 +423,17 @@ public final class BalancerServer implements AutoCloseable {
     return access;
   }
 
-  private static @Nullable JwtVerifier jwt(@Nullable JwtOptions options, Deque<Runnable> closers)
-      throws IOException {
+  private static @Nullable JwtVerifier createJwtVerifier(
+      @Nullable JwtOptions options, Deque<Runnable> closers) throws IOException {
     if (options == null) {
       return null;
     }
-    JwtKeys keys = JwtKeys.follow(options.keys());
+    JwtKeys keys = JwtKeys.start(options.keys());
     closers.push(keys::close);
     return new JwtVerifier(options, keys, InstantSource.system());
   }
 
-  private static ClusterMonitor monitor(GrpcClusterAdmin admin) {
+  private static ClusterMonitor createMonitor(GrpcClusterAdmin admin) {
     return new ClusterMonitor(admin, System::currentTimeMillis, STATUS_TIMEOUT, false);
   }
 

@@ -21,17 +21,21 @@ final class HealthMetrics {
   private volatile Map<String, HealthSummary> nodes = Map.of();
 
   HealthMetrics(MeterRegistry registry) {
-    add(registry, "score", "Each node's health, from 0 to 100.", HealthSummary::score);
-    add(registry, "degraded", "Whether a node is too sick to lead.", is("degraded"));
-    add(registry, "suspect", "Whether a node does not answer, but is not dead yet.", is("suspect"));
-    add(registry, "dead", "Whether a node has been silent for too long.", is("dead"));
+    addGauge(registry, "score", "Each node's health, from 0 to 100.", HealthSummary::score);
+    addGauge(registry, "degraded", "Whether a node is too sick to lead.", hasState("degraded"));
+    addGauge(
+        registry,
+        "suspect",
+        "Whether a node does not answer, but is not dead yet.",
+        hasState("suspect"));
+    addGauge(registry, "dead", "Whether a node has been silent for too long.", hasState("dead"));
   }
 
-  private static ToIntFunction<HealthSummary> is(String state) {
+  private static ToIntFunction<HealthSummary> hasState(String state) {
     return health -> health.state().equals(state) ? 1 : 0;
   }
 
-  private void add(
+  private void addGauge(
       MeterRegistry registry, String name, String help, ToIntFunction<HealthSummary> value) {
     gauges.put(
         MultiGauge.builder("flotilla_health_" + name).description(help).register(registry), value);
@@ -41,7 +45,7 @@ final class HealthMetrics {
    * Adopts a new view of the cluster. The gauges read their values at each scrape, so the
    * registrations change only when nodes are added or removed.
    */
-  synchronized void follow(ClusterView view) {
+  synchronized void update(ClusterView view) {
     Map<String, HealthSummary> newest = new HashMap<>();
     view.health()
         .forEach((id, health) -> view.node(id).ifPresent(node -> newest.put(node.name(), health)));

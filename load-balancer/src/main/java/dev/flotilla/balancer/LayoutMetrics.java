@@ -23,15 +23,15 @@ import java.util.function.ToDoubleFunction;
 final class LayoutMetrics {
   private final MeterRegistry registry;
   private final Supplier<List<CircuitBreaker>> breakers;
-  private final MultiGauge shares;
+  private final MultiGauge slotShares;
   private final MultiGauge circuits;
   private volatile Layout layout;
 
-  LayoutMetrics(MeterRegistry registry, Layout first, Supplier<List<CircuitBreaker>> breakers) {
+  LayoutMetrics(MeterRegistry registry, Layout initial, Supplier<List<CircuitBreaker>> breakers) {
     this.registry = registry;
     this.breakers = breakers;
-    this.layout = first;
-    shares =
+    this.layout = initial;
+    slotShares =
         MultiGauge.builder("flotilla_ring_share_ratio")
             .description("Share of all slots that the group owns.")
             .register(registry);
@@ -48,24 +48,24 @@ final class LayoutMetrics {
    * Adopts a new layout. The gauges read their values at each scrape, so the registrations change
    * only when groups are added or removed.
    */
-  synchronized void follow(Layout newest) {
+  synchronized void update(Layout newest) {
     layout = newest;
-    shares.register(rows(this::share));
+    slotShares.register(rows(this::share));
     circuits.register(rows(this::circuitState));
   }
 
-  private List<Row<?>> rows(ToDoubleFunction<String> ofGroup) {
+  private List<Row<?>> rows(ToDoubleFunction<String> valueOfGroup) {
     return layout.groups().stream()
         .map(GroupView::name)
-        .<Row<?>>map(name -> Row.of(Tags.of("group", name), () -> ofGroup.applyAsDouble(name)))
+        .<Row<?>>map(name -> Row.of(Tags.of("group", name), () -> valueOfGroup.applyAsDouble(name)))
         .toList();
   }
 
   private double share(String group) {
-    Layout now = layout;
-    return now.groups().stream()
+    Layout current = layout;
+    return current.groups().stream()
             .filter(view -> view.name().equals(group))
-            .mapToInt(view -> now.slots().slotCount(view.id()))
+            .mapToInt(view -> current.slots().slotCount(view.id()))
             .sum()
         / (double) Slots.COUNT;
   }
@@ -88,7 +88,7 @@ final class LayoutMetrics {
    * @param progress supplies the current progress, or empty if it is unknown, in which case the
    *     gauges are 0
    */
-  void showMoves(Supplier<Optional<Progress>> progress) {
+  void registerMoveGauges(Supplier<Optional<Progress>> progress) {
     gauge(progress, "slots_left", "Slots that still have to move.", Progress::slotsLeft);
     gauge(
         progress,
@@ -99,20 +99,20 @@ final class LayoutMetrics {
         progress,
         "left_seconds",
         "Estimate of the time until all has moved; NaN until a rate is measured.",
-        now ->
-            now.secondsLeft() == 0 && (now.slotsLeft() > 0 || now.bytesLeft() > 0)
+        current ->
+            current.secondsLeft() == 0 && (current.slotsLeft() > 0 || current.bytesLeft() > 0)
                 ? Double.NaN
-                : now.secondsLeft());
+                : current.secondsLeft());
     gauge(
         progress,
         "oldest_age_seconds",
         "How long the oldest move has been running, failed attempts included.",
-        now -> now.moves().stream().mapToLong(RunningMove::seconds).max().orElse(0));
+        current -> current.moves().stream().mapToLong(RunningMove::seconds).max().orElse(0));
     gauge(
         progress,
         "longest_pause_seconds",
         "The longest time that moving slots were frozen, since the last change of the groups.",
-        now -> now.longestPauseMicros() / 1e6);
+        current -> current.longestPauseMicros() / 1e6);
   }
 
   private void gauge(

@@ -24,13 +24,13 @@ final class MemberLifecycle implements AutoCloseable {
    * The timeout for deregistering, which is short because the metadata group may already be down
    * when the whole cluster stops.
    */
-  private static final long LEAVE_MILLIS = 500;
+  private static final long LEAVE_TIMEOUT_MILLIS = 500;
 
   /**
    * The timeout for deregistering if Sentinel master roles must be handed over, which may have to
    * wait for an election in the metadata group.
    */
-  private static final long HANDOVER_MILLIS = 2_000;
+  private static final long HANDOVER_TIMEOUT_MILLIS = 2_000;
 
   private final BalancerMembership membership;
 
@@ -40,8 +40,8 @@ final class MemberLifecycle implements AutoCloseable {
 
   static MemberLifecycle start(
       BalancerMembership membership, ClusterWatch watch, PrometheusRegistry registry) {
-    watch.showBalancers(membership::statuses);
-    membership.onSwitch(change -> report(change, watch));
+    watch.setBalancerSource(membership::statuses);
+    membership.onSwitch(change -> reportMasterSwitch(change, watch));
     GaugeWithCallback.builder()
         .name("flotilla_balancer_member_up")
         .help(
@@ -56,7 +56,7 @@ final class MemberLifecycle implements AutoCloseable {
     return new MemberLifecycle(membership);
   }
 
-  private static void report(MasterSwitch change, ClusterWatch watch) {
+  private static void reportMasterSwitch(MasterSwitch change, ClusterWatch watch) {
     String from = change.from().getBalancer();
     String to = change.to().getBalancer();
     log.info("event=sentinel-master-switched master={} from={} to={}", change.name(), from, to);
@@ -70,7 +70,8 @@ final class MemberLifecycle implements AutoCloseable {
 
   @Override
   public void close() {
-    long timeout = membership.self().getMastersCount() > 0 ? HANDOVER_MILLIS : LEAVE_MILLIS;
+    long timeout =
+        membership.self().getMastersCount() > 0 ? HANDOVER_TIMEOUT_MILLIS : LEAVE_TIMEOUT_MILLIS;
     if (membership
         .leave()
         .orTimeout(timeout, TimeUnit.MILLISECONDS)

@@ -22,21 +22,21 @@ final class QuotaMetrics {
   }
 
   static void register(PrometheusRegistry registry, Supplier<List<QuotaStatus>> quotas) {
-    QuotaMetrics all = new QuotaMetrics(registry, quotas);
-    all.gauge(
+    QuotaMetrics metrics = new QuotaMetrics(registry, quotas);
+    metrics.gauge(
         "limit_bytes",
         "A quota's limit, including any allowance.",
         QuotaStatus::effectiveLimitBytes);
-    all.gauge("used_bytes", "The bytes under a quota, in all groups.", QuotaStatus::usedBytes);
-    all.gauge(
+    metrics.gauge("used_bytes", "The bytes under a quota, in all groups.", QuotaStatus::usedBytes);
+    metrics.gauge(
         "unevictable_bytes",
         "The bytes under a quota that eviction cannot free.",
         QuotaStatus::unevictableBytes);
-    all.gauge("evicts", "Whether a quota evicts keys.", quota -> quota.evicts() ? 1 : 0);
-    all.gauge("full", "Whether a quota refuses writes.", quota -> quota.full() ? 1 : 0);
-    all.counter(
+    metrics.gauge("evicts", "Whether a quota evicts keys.", quota -> quota.evicts() ? 1 : 0);
+    metrics.gauge("full", "Whether a quota refuses writes.", quota -> quota.full() ? 1 : 0);
+    metrics.counter(
         "evicted_keys", "Keys that a quota has evicted, in all groups.", QuotaStatus::evictedKeys);
-    all.counter(
+    metrics.counter(
         "refused_writes",
         "Writes that a quota has refused, through any balancer or none.",
         QuotaStatus::refusedWrites);

@@ -44,18 +44,20 @@ public final class RequestMetrics implements RouterEvents {
 
   public RequestMetrics(MeterRegistry registry, Map<Integer, String> groupNames) {
     this.registry = registry;
-    follow(groupNames);
+    updateGroups(groupNames);
     durations =
-        eachOp(op ->
+        meterPerOp(op ->
             Timer.builder("flotilla_balancer_request_duration")
                 .description("From a request's arrival at routing to its answer, retries included.")
                 .tag("op", op.text())
                 .serviceLevelObjectives(BUCKETS)
                 .register(registry));
     transactions =
-        each(
+        meterPerValue(
             TxnPath.values(),
-            path -> each(OutcomeCode.values(), outcome -> transactions(registry, path, outcome)));
+            path ->
+                meterPerValue(
+                    OutcomeCode.values(), outcome -> transactions(registry, path, outcome)));
     attempts =
         Counter.builder("flotilla_balancer_transaction_attempts")
             .description("Attempts of transactions to lock and commit; a conflict causes another.")
@@ -74,19 +76,19 @@ public final class RequestMetrics implements RouterEvents {
   }
 
   /** Registers the meters of new groups, and removes the meters of groups that no longer exist. */
-  public synchronized void follow(Map<Integer, String> groupNames) {
+  public synchronized void updateGroups(Map<Integer, String> groupNames) {
     // Remove first, because a new group may reuse the name of a removed group.
     for (int id : List.copyOf(groups.keySet())) {
-      GroupMeters gone = groupNames.containsKey(id) ? null : groups.remove(id);
-      if (gone != null) {
-        gone.all.forEach(registry::remove);
+      GroupMeters removed = groupNames.containsKey(id) ? null : groups.remove(id);
+      if (removed != null) {
+        removed.all.forEach(registry::remove);
       }
     }
     groupNames.forEach(
         (id, name) -> groups.computeIfAbsent(id, _ -> new GroupMeters(registry, name)));
   }
 
-  private static <E extends Enum<E>, M> Map<E, M> each(E[] values, Function<E, M> meter) {
+  private static <E extends Enum<E>, M> Map<E, M> meterPerValue(E[] values, Function<E, M> meter) {
     Map<E, M> meters = new EnumMap<>(values[0].getDeclaringClass());
     for (E value : values) {
       meters.put(value, meter.apply(value));
@@ -94,7 +96,7 @@ public final class RequestMetrics implements RouterEvents {
     return meters;
   }
 
-  private static <M> Map<Op, M> eachOp(Function<Op, M> meter) {
+  private static <M> Map<Op, M> meterPerOp(Function<Op, M> meter) {
     return Op.measured().stream().collect(Collectors.toMap(op -> op, meter));
   }
 
@@ -113,12 +115,13 @@ public final class RequestMetrics implements RouterEvents {
     GroupMeters(MeterRegistry registry, String group) {
       this.registry = registry;
       this.group = group;
-      requests = eachOp(op -> each(OutcomeCode.values(), outcome -> requests(op, outcome)));
+      requests =
+          meterPerOp(op -> meterPerValue(OutcomeCode.values(), outcome -> requests(op, outcome)));
       retries =
-          each(
+          meterPerValue(
               RetryReason.values(),
               reason -> counter("retries", "Requests sent again.", "reason", reason.text()));
-      failures = each(FailureCode.values(), this::failures);
+      failures = meterPerValue(FailureCode.values(), this::failures);
       cacheHits = counter("leader_cache_hits", "Requests whose group's leader was known.");
       cacheMisses =
           counter("leader_cache_misses", "Requests that waited for their leader to be found.");
@@ -177,16 +180,16 @@ public final class RequestMetrics implements RouterEvents {
   }
 
   @Override
-  public void transactionEnded(TxnPath path, KvAnswer answer) {
-    Counter counter = transactions.getOrDefault(path, Map.of()).get(answer.outcome());
+  public void transactionEnded(TxnPath path, KvAnswer response) {
+    Counter counter = transactions.getOrDefault(path, Map.of()).get(response.outcome());
     if (counter != null) {
       counter.increment();
     }
   }
 
   @Override
-  public void finished(Op op, GroupAnswer answer, long durationNanos) {
-    count(op, answer);
+  public void finished(Op op, GroupAnswer response, long durationNanos) {
+    count(op, response);
     Timer duration = durations.get(op);
     if (duration != null && op != Op.MVCC_WATCH) { // A long poll's duration is not latency.
       duration.record(durationNanos, TimeUnit.NANOSECONDS);
@@ -194,38 +197,38 @@ public final class RequestMetrics implements RouterEvents {
   }
 
   @Override
-  public void refused(Op op, KvAnswer.Failed answer) {
-    count(op, answer);
+  public void refused(Op op, KvAnswer.Failed response) {
+    count(op, response);
   }
 
-  private void count(Op op, GroupAnswer answer) {
+  private void count(Op op, GroupAnswer response) {
     if (!durations.containsKey(op)) {
       // Batches and transaction steps are counted through their writes or their transaction.
       return;
     }
     increment(
-        answer.group(),
+        response.group(),
         meters -> {
           Map<OutcomeCode, Counter> outcomes = meters.requests.get(op);
-          return outcomes == null ? null : outcomes.get(answer.outcome());
+          return outcomes == null ? null : outcomes.get(response.outcome());
         });
-    if (answer instanceof KvAnswer.Failed failed && !isPollTimeout(op, failed)) {
-      increment(answer.group(), meters -> meters.failures.get(failed.code()));
+    if (response instanceof KvAnswer.Failed failed && !isPollTimeout(op, failed)) {
+      increment(response.group(), meters -> meters.failures.get(failed.code()));
     }
   }
 
   /** Returns whether a long poll timed out without changes, which is not a failure. */
-  private static boolean isPollTimeout(Op op, KvAnswer.Failed answer) {
-    return op == Op.MVCC_WATCH && answer.code() == FailureCode.TIMEOUT;
+  private static boolean isPollTimeout(Op op, KvAnswer.Failed response) {
+    return op == Op.MVCC_WATCH && response.code() == FailureCode.TIMEOUT;
   }
 
   /**
    * Increments one of a group's counters. Requests to unknown groups are not counted, because there
    * is no group name for the label.
    */
-  private void increment(int group, Function<GroupMeters, @Nullable Counter> which) {
+  private void increment(int group, Function<GroupMeters, @Nullable Counter> selector) {
     GroupMeters meters = groups.get(group);
-    Counter counter = meters == null ? null : which.apply(meters);
+    Counter counter = meters == null ? null : selector.apply(meters);
     if (counter != null) {
       counter.increment();
     }

@@ -30,7 +30,7 @@ record RoutedCluster(
     ClusterSource source)
     implements HostCluster {
   @Override
-  public int level() {
+  public int featureLevel() {
     return router.layout().level();
   }
 

@@ -22,27 +22,28 @@ final class SiteMetrics {
   }
 
   static void register(PrometheusRegistry registry, Supplier<List<Site>> sites) {
-    SiteMetrics all = new SiteMetrics(registry, sites);
-    all.gauge(
+    SiteMetrics metrics = new SiteMetrics(registry, sites);
+    metrics.gauge(
         "survives_loss",
         "Whether every group would go on without a site.",
         site -> site.survivesLoss() ? 1 : 0);
-    all.gauge(
+    metrics.gauge(
         "majority_groups",
         "Groups that have a majority of their voters in a site, whose loss may then lose writes.",
         site -> site.majorityOf().size());
-    all.gauge("leaders", "Groups that are led from a site.", Site::leaders);
-    all.gauge(
+    metrics.gauge("leaders", "Groups that are led from a site.", Site::leaders);
+    metrics.gauge(
         "listed", "Whether the setting sites has a zone of nodes.", site -> site.listed() ? 1 : 0);
   }
 
-  static void registerRoundTrips(PrometheusRegistry registry, Supplier<List<SiteRoundTrip>> trips) {
+  static void registerRoundTrips(
+      PrometheusRegistry registry, Supplier<List<SiteRoundTrip>> roundTrips) {
     GaugeWithCallback.builder()
         .name("flotilla_site_round_trip_seconds")
         .help("The shortest round trip between the nodes of two zones in the last 30 seconds.")
         .labelNames("from", "to")
-        .callback(
-            row -> trips.get().forEach(it -> row.call(it.millis() / 1_000, it.from(), it.to())))
+        .callback(row ->
+            roundTrips.get().forEach(it -> row.call(it.millis() / 1_000, it.from(), it.to())))
         .register(registry);
   }
 

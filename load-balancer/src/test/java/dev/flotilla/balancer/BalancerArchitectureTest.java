@@ -90,7 +90,7 @@ final class BalancerArchitectureTest {
   void whatTheProtocolsShareKnowsNoneOfThem() {
     noClasses()
         .that()
-        .resideInAPackage("dev.flotilla.balancer.[access|calls|gate|http|lease|watch]..")
+        .resideInAPackage("dev.flotilla.balancer.[access|calls|admission|http|lease|watch]..")
         .should()
         .dependOnClassesThat()
         .resideInAPackage("dev.flotilla.balancer.[api|compat|exchange|etcd|redis]..")

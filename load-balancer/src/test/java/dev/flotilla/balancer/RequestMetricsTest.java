@@ -78,7 +78,7 @@ class RequestMetricsTest {
 
   @Test
   void metersComeAndGoWithTheirGroups() {
-    metrics.follow(Map.of(2, "g2"));
+    metrics.updateGroups(Map.of(2, "g2"));
     metrics.redirected(GROUP);
     metrics.redirected(2);
     assertThat(registry.getMeters()).noneMatch(meter -> "g1".equals(meter.getId().getTag("group")));

@@ -33,7 +33,7 @@ final class HostNameResolver extends NameResolver {
   }
 
   /** Whether gRPC's own resolver accepts the name. */
-  static boolean isOrdinary(String host) {
+  static boolean isValidUriHost(String host) {
     return URI.create("//" + host).getHost() != null;
   }
 
@@ -50,8 +50,8 @@ final class HostNameResolver extends NameResolver {
   }
 
   @Override
-  public void start(Listener2 started) {
-    listener = started;
+  public void start(Listener2 newListener) {
+    listener = newListener;
     refresh();
   }
 

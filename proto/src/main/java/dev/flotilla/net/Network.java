@@ -85,7 +85,7 @@ public final class Network implements AutoCloseable {
 
   private final EventLoopGroup loops;
 
-  /** The event loop to which this view is pinned by {@link #on}, or null. */
+  /** The event loop to which this view is pinned by {@link #pinnedTo}, or null. */
   private final @Nullable EventLoop pinned;
 
   private final Class<? extends Channel> channelType;
@@ -95,7 +95,7 @@ public final class Network implements AutoCloseable {
   private final boolean epoll;
 
   /** The outbound TLS connections, which are closed if their certificate becomes invalid. */
-  private final ChannelGroup dialed;
+  private final ChannelGroup outboundTlsChannels;
 
   /** The TLS credentials, or null for plain text. */
   private final @Nullable Credentials credentials;
@@ -132,7 +132,7 @@ public final class Network implements AutoCloseable {
     connectionLimit = new ConnectionLimit(maxConnections);
     replies = new ReplyBudget(maxBufferBytes, System::nanoTime);
     partialMessages = new PartialMessages(maxBufferBytes, System::nanoTime, this::disconnect);
-    dialed = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
+    outboundTlsChannels = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
     credentials = null;
     pinned = null;
   }
@@ -145,7 +145,7 @@ public final class Network implements AutoCloseable {
     this.replies = shared.replies;
     this.partialMessages = shared.partialMessages;
     this.epoll = shared.epoll;
-    this.dialed = shared.dialed;
+    this.outboundTlsChannels = shared.outboundTlsChannels;
     this.credentials = credentials;
   }
 
@@ -160,9 +160,9 @@ public final class Network implements AutoCloseable {
     if (identity == null) {
       return this;
     }
-    identity.onCheck(() -> {
+    identity.addCheckListener(() -> {
       connectionLimit.closeInvalid(identity);
-      dialed.forEach(identity::closeIfInvalid);
+      outboundTlsChannels.forEach(identity::closeIfInvalid);
     });
     return new Network(this, identity, pinned);
   }
@@ -171,7 +171,7 @@ public final class Network implements AutoCloseable {
    * Returns a view of this network whose {@link #nextLoop} always returns the given loop, which
    * must be one of this network's.
    */
-  public Network on(EventLoop loop) {
+  public Network pinnedTo(EventLoop loop) {
     return new Network(this, credentials, loop);
   }
 
@@ -276,26 +276,26 @@ public final class Network implements AutoCloseable {
         : builder
             .sslContext(credentials.forClient())
             .overrideAuthority(address.toString())
-            .channelFactory(this::newDialedChannel);
+            .channelFactory(this::newOutboundChannel);
   }
 
   /** A builder of a channel whose retransmissions are counted. */
   public NettyChannelBuilder channelBuilder(
       NodeAddress address, EventLoop loop, Retransmissions counter) {
-    return channelBuilder(address, loop).channelFactory(() -> counter.watch(newDialedChannel()));
+    return channelBuilder(address, loop).channelFactory(() -> counter.attach(newOutboundChannel()));
   }
 
-  private Channel newDialedChannel() {
+  private Channel newOutboundChannel() {
     Channel channel = epoll ? new EpollSocketChannel() : new NioSocketChannel();
     if (credentials != null) {
-      dialed.add(channel);
+      outboundTlsChannels.add(channel);
     }
     return channel;
   }
 
   private NettyChannelBuilder plainChannelBuilder(NodeAddress address, EventLoop loop) {
     return address
-        .withoutLookup()
+        .literalAddress()
         .map(NettyChannelBuilder::forAddress)
         .orElseGet(() -> byName(address))
         .eventLoopGroup(loop)
@@ -315,7 +315,7 @@ public final class Network implements AutoCloseable {
   }
 
   private static NettyChannelBuilder byName(NodeAddress address) {
-    return HostNameResolver.isOrdinary(address.host())
+    return HostNameResolver.isValidUriHost(address.host())
         ? NettyChannelBuilder.forAddress(address.host(), address.port())
         : NettyChannelBuilder.forTarget(HostNameResolver.target(address));
   }
@@ -332,7 +332,7 @@ public final class Network implements AutoCloseable {
     try {
       loop.execute(action);
       return true;
-    } catch (RejectedExecutionException ended) {
+    } catch (RejectedExecutionException shutDown) {
       return false;
     }
   }

@@ -41,7 +41,7 @@ public record NodeAddress(String host, int port) {
   }
 
   /** Returns the socket address if the host is an IP literal, which needs no DNS lookup. */
-  Optional<InetSocketAddress> withoutLookup() {
+  Optional<InetSocketAddress> literalAddress() {
     if (!NetUtil.isValidIpV4Address(host) && !NetUtil.isValidIpV6Address(host)) {
       return Optional.empty();
     }

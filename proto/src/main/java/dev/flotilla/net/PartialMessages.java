@@ -36,7 +36,7 @@ final class PartialMessages extends ServerStreamTracer.Factory implements Server
    */
   private static final int SMALL_BYTES = 1 << 10;
 
-  private static final Context.Key<Call> CALL = Context.key("flotilla-partial-message");
+  private static final Context.Key<CallTracer> CALL = Context.key("flotilla-partial-message");
 
   private final long maxBytes;
   private final LongSupplier nanoTime;
@@ -44,13 +44,13 @@ final class PartialMessages extends ServerStreamTracer.Factory implements Server
   private final AtomicLong heldBytes = new AtomicLong();
   private final AtomicLong disconnected = new AtomicLong();
   private final WarningLimit warnings;
-  private final Set<Call> large = ConcurrentHashMap.newKeySet();
+  private final Set<CallTracer> trackedCalls = ConcurrentHashMap.newKeySet();
 
   /**
    * The call whose connection is being closed, or null. Only one is closed at a time, because its
    * memory is freed only after the close.
    */
-  private final AtomicReference<@Nullable Call> disconnecting = new AtomicReference<>();
+  private final AtomicReference<@Nullable CallTracer> disconnecting = new AtomicReference<>();
 
   /**
    * Creates the limiter.
@@ -70,17 +70,17 @@ final class PartialMessages extends ServerStreamTracer.Factory implements Server
 
   @Override
   public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
-    return new Call();
+    return new CallTracer();
   }
 
   @Override
   public <Q, A> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-    Call counted = Objects.requireNonNull(CALL.get());
+    CallTracer tracer = Objects.requireNonNull(CALL.get());
     return new SimpleForwardingServerCallListener<>(next.startCall(call, headers)) {
       @Override
       public void onHalfClose() {
-        counted.release();
+        tracer.release();
         super.onHalfClose();
       }
     };
@@ -90,7 +90,7 @@ final class PartialMessages extends ServerStreamTracer.Factory implements Server
    * Tracks the buffered bytes of one call. The transport invokes the tracer from one thread at a
    * time.
    */
-  private final class Call extends ServerStreamTracer {
+  private final class CallTracer extends ServerStreamTracer {
     private volatile @Nullable Attributes connection;
     private volatile long sinceNanos;
     private long bytes;
@@ -116,7 +116,7 @@ final class PartialMessages extends ServerStreamTracer.Factory implements Server
       }
       if (before <= SMALL_BYTES) {
         sinceNanos = nanoTime.getAsLong();
-        large.add(this);
+        trackedCalls.add(this);
         before = 0;
       }
       if (heldBytes.addAndGet(bytes - before) > maxBytes && disconnecting.get() == null) {
@@ -138,7 +138,7 @@ final class PartialMessages extends ServerStreamTracer.Factory implements Server
 
     private void release() {
       if (bytes > SMALL_BYTES) {
-        large.remove(this);
+        trackedCalls.remove(this);
         heldBytes.addAndGet(-bytes);
       }
       bytes = 0;
@@ -148,12 +148,12 @@ final class PartialMessages extends ServerStreamTracer.Factory implements Server
 
   private void disconnectSlowest() {
     long now = nanoTime.getAsLong();
-    large.stream()
+    trackedCalls.stream()
         .filter(call -> call.connection != null)
         .max(Comparator.comparingLong(call -> now - call.sinceNanos))
         .filter(slowest -> disconnecting.compareAndSet(null, slowest))
         .ifPresent(slowest -> {
-          if (!large.contains(slowest)) {
+          if (!trackedCalls.contains(slowest)) {
             // The message just completed, so release() will not clear this field.
             disconnecting.compareAndSet(slowest, null);
             return;

@@ -97,12 +97,12 @@ public final class ReplyBudget {
     }
 
     /** Reserves memory for a reply that may be refused; false if too little is free. */
-    public boolean tryHold(int replyBytes) {
+    public boolean tryReserve(int replyBytes) {
       long others = heldBytes.getAndAdd(replyBytes) - bytes.get();
       if (2 * bytes.get() + others + replyBytes > maxBytes) {
         heldBytes.addAndGet(-replyBytes);
         refused.incrementAndGet();
-        searchStalled();
+        disconnectStalled();
         return false;
       }
       add(replyBytes);
@@ -113,7 +113,7 @@ public final class ReplyBudget {
      * Reserves memory for a reply that must be sent. Over budget, the client that holds the most is
      * disconnected.
      */
-    public void hold(int replyBytes) {
+    public void forceReserve(int replyBytes) {
       long held = heldBytes.addAndGet(replyBytes);
       add(replyBytes);
       if (held > maxBytes) {
@@ -157,7 +157,7 @@ public final class ReplyBudget {
     }
   }
 
-  private void searchStalled() {
+  private void disconnectStalled() {
     long now = nanoTime.getAsLong();
     long last = lastSearchNanos.get();
     if (now - last >= SEARCH_EVERY_NANOS && lastSearchNanos.compareAndSet(last, now)) {

@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
 public final class Retransmissions {
   private final EpollTcpInfo info = new EpollTcpInfo();
   private volatile @Nullable Channel channel;
-  private long taken;
+  private long lastTotal;
 
-  Channel watch(Channel connection) {
+  Channel attach(Channel connection) {
     channel = connection;
     return connection;
   }
@@ -24,14 +24,14 @@ public final class Retransmissions {
    * Returns the number of retransmissions since the previous call. This method must be called on
    * the connection's event loop.
    */
-  public long takeNew() {
+  public long countSinceLastCall() {
     if (!(channel instanceof EpollSocketChannel socket)) {
       return 0;
     }
     try {
-      long before = taken;
-      taken = socket.tcpInfo(info).totalRetrans();
-      return Math.max(0, taken - before);
+      long before = lastTotal;
+      lastTotal = socket.tcpInfo(info).totalRetrans();
+      return Math.max(0, lastTotal - before);
     } catch (ChannelException closed) {
       return 0;
     }

@@ -91,7 +91,7 @@ public final class RangePages {
    *
    * @return whether the limit was lowered
    */
-  public boolean cut() {
+  public boolean truncate() {
     boolean possible = order.isEmpty() && limit > 0 && !kvs.isEmpty();
     if (possible) {
       limit = kvs.size();

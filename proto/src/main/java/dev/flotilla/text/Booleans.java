@@ -4,7 +4,7 @@ import java.util.Locale;
 
 /** Parses {@code true}, {@code yes}, {@code on}, {@code 1} and their opposites, ignoring case. */
 public final class Booleans {
-  public static final String FORM = "true or false (or yes, no, on, off, 1, 0)";
+  public static final String EXPECTED_FORMAT = "true or false (or yes, no, on, off, 1, 0)";
 
   private Booleans() {}
 
@@ -14,10 +14,11 @@ public final class Booleans {
    * @throws InvalidValueException if the text is empty or is not one of the accepted words
    */
   public static boolean parse(String text) {
-    return switch (InvalidValueException.stripped(FORM, text).toLowerCase(Locale.ROOT)) {
+    return switch (InvalidValueException.stripAndCheckLength(EXPECTED_FORMAT, text)
+        .toLowerCase(Locale.ROOT)) {
       case "true", "yes", "on", "1" -> true;
       case "false", "no", "off", "0" -> false;
-      default -> throw new InvalidValueException(FORM, text, "");
+      default -> throw new InvalidValueException(EXPECTED_FORMAT, text, "");
     };
   }
 }

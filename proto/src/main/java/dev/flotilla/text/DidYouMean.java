@@ -12,7 +12,7 @@ public final class DidYouMean {
    * Returns the candidate with the smallest edit distance, if that distance is small relative to
    * the word's length.
    */
-  public static Optional<String> among(String word, Collection<String> candidates) {
+  public static Optional<String> closestMatch(String word, Collection<String> candidates) {
     String best = null;
     int bestDistance = Math.max(2, word.length() / 3) + 1;
     for (String candidate : candidates) {
@@ -28,7 +28,7 @@ public final class DidYouMean {
 
   /** Returns {@code " (did you mean x?)"}, or an empty string if no candidate is close. */
   public static String hint(String word, Collection<String> candidates) {
-    return among(word, candidates).map(found -> " (did you mean " + found + "?)").orElse("");
+    return closestMatch(word, candidates).map(found -> " (did you mean " + found + "?)").orElse("");
   }
 
   /**

@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
  * {@code 1.5h} and {@code 90 seconds}, or ISO 8601's {@code PT30S}. A day has 24 hours.
  */
 public final class Durations {
-  public static final String FORM = "a duration such as 50ms, 2s or 1m";
+  public static final String EXPECTED_FORMAT = "a duration such as 50ms, 2s or 1m";
 
   private static final long MICROSECOND = 1_000;
   private static final long MILLISECOND = 1_000 * MICROSECOND;
@@ -51,7 +51,7 @@ public final class Durations {
    *     rounded to zero
    */
   public static Duration parse(String text) {
-    String parts = withoutIso(InvalidValueException.stripped(FORM, text));
+    String parts = normalizeIso(InvalidValueException.stripAndCheckLength(EXPECTED_FORMAT, text));
     Matcher part = PART.matcher(parts);
     BigDecimal nanos = BigDecimal.ZERO;
     long previousUnit = Long.MAX_VALUE;
@@ -60,7 +60,7 @@ public final class Durations {
       if (!part.region(at, parts.length()).lookingAt()) {
         throw invalid(text, parts.substring(at).matches(NUMBER) ? "a number needs a unit" : "");
       }
-      long unit = unit(part.group(2), text);
+      long unit = unitNanos(part.group(2), text);
       if (unit >= previousUnit) {
         throw invalid(text, "each unit must be smaller than the one before it");
       }
@@ -116,7 +116,7 @@ public final class Durations {
    * Rewrites an ISO 8601 duration as numbers with units. Letter case preserves the meaning of M,
    * which is months before the T and minutes after it.
    */
-  private static String withoutIso(String value) {
+  private static String normalizeIso(String value) {
     Matcher iso = ISO.matcher(value);
     if (!iso.matches()) {
       return value;
@@ -127,7 +127,7 @@ public final class Durations {
   }
 
   /** Returns the length of a unit in nanoseconds. */
-  private static long unit(String name, String text) {
+  private static long unitNanos(String name, String text) {
     if (name.equals("M")) {
       throw invalid(text, "M may mean months, so write min for minutes, or a number of days");
     }
@@ -161,8 +161,8 @@ public final class Durations {
     return duration;
   }
 
-  private static InvalidValueException invalid(String text, String why) {
-    return new InvalidValueException(FORM, text, why);
+  private static InvalidValueException invalid(String text, String reason) {
+    return new InvalidValueException(EXPECTED_FORMAT, text, reason);
   }
 
   /** Formats a duration in s, ms or us, which every release can parse. */

@@ -19,7 +19,7 @@ public final class ForeignFormats {
    */
   public static final String SNAPSHOT = "a snapshot of a keyspace, which flotilla restore reads";
 
-  private static final String FROM_REDIS =
+  private static final String REDIS_IMPORT_HINT =
       "Start a Redis on it, and copy that with flotilla import --redis";
 
   /**
@@ -46,7 +46,7 @@ public final class ForeignFormats {
                   + " damaged it"),
           format(
               "file \\S+\\.(rdb|aof) seq \\d+ type [bhi]",
-              "the manifest of Redis's append-only files. " + FROM_REDIS),
+              "the manifest of Redis's append-only files. " + REDIS_IMPORT_HINT),
           format(
               "(#TS:\\d+\r\n)?\\*\\d+\r\n\\$\\d+\r\n",
               "in Redis's protocol, as an append-only file is. Send it to the Redis port with"
@@ -61,16 +61,16 @@ public final class ForeignFormats {
           format("\\xd0\\xcf\\x11\\xe0", "a document of Microsoft Office, not text"),
           format("%PDF-\\d", "a PDF document, not text"));
 
-  private record Format(Pattern mark, String words) {}
+  private record Format(Pattern signature, String description) {}
 
   private ForeignFormats() {}
 
-  private static Format format(String mark, String words) {
-    return new Format(Pattern.compile(mark, Pattern.DOTALL), words);
+  private static Format format(String signature, String description) {
+    return new Format(Pattern.compile(signature, Pattern.DOTALL), description);
   }
 
-  private static Format compressed(String mark, String tool) {
-    return format(mark, "compressed with " + tool + "; unpack it first");
+  private static Format compressed(String signature, String tool) {
+    return format(signature, "compressed with " + tool + "; unpack it first");
   }
 
   /**
@@ -80,8 +80,8 @@ public final class ForeignFormats {
   public static Optional<String> describe(byte[] head) {
     String bytes = new String(head, StandardCharsets.ISO_8859_1);
     return FORMATS.stream()
-        .filter(format -> format.mark().matcher(bytes).lookingAt())
-        .map(Format::words)
+        .filter(format -> format.signature().matcher(bytes).lookingAt())
+        .map(Format::description)
         .findFirst();
   }
 }

@@ -11,18 +11,18 @@ public final class InvalidValueException extends IllegalArgumentException {
   private static final int MAX_CHARS = 80;
 
   private final String found;
-  private final String why;
+  private final String reason;
 
   /**
    * Creates the exception.
    *
-   * @param form describes the expected input, such as {@code a duration such as 2s}
-   * @param why a further explanation, or empty if none is needed
+   * @param expected describes the expected input, such as {@code a duration such as 2s}
+   * @param reason a further explanation, or empty if none is needed
    */
-  public InvalidValueException(String form, String text, String why) {
-    super("expected " + form + ", " + found(text, why));
-    this.found = found(text, why);
-    this.why = why;
+  public InvalidValueException(String expected, String text, String reason) {
+    super("expected " + expected + ", " + found(text, reason));
+    this.found = found(text, reason);
+    this.reason = reason;
   }
 
   /**
@@ -33,22 +33,22 @@ public final class InvalidValueException extends IllegalArgumentException {
     return found;
   }
 
-  private static String found(String text, String why) {
-    return "found " + quoted(text) + (why.isEmpty() ? "" : "; " + why);
+  private static String found(String text, String reason) {
+    return "found " + quote(text) + (reason.isEmpty() ? "" : "; " + reason);
   }
 
-  String why() {
-    return why;
+  String reason() {
+    return reason;
   }
 
   /**
    * Returns the text without surrounding whitespace, or throws if the result is too long to be a
    * value.
    */
-  static String stripped(String form, String text) {
+  static String stripAndCheckLength(String expected, String text) {
     String value = text.strip();
     if (value.length() > MAX_CHARS) {
-      throw new InvalidValueException(form, value, "");
+      throw new InvalidValueException(expected, value, "");
     }
     return value;
   }
@@ -57,7 +57,7 @@ public final class InvalidValueException extends IllegalArgumentException {
    * Quotes and truncates the text. Control characters are replaced, so that the message stays on
    * one line and cannot control a terminal.
    */
-  private static String quoted(String text) {
+  private static String quote(String text) {
     StringBuilder shown = new StringBuilder("\"");
     text.codePoints()
         .limit(MAX_CHARS)

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * json}) distinguishes text that happens to begin with this prefix.
  */
 public final class OneLine {
-  static final String MARK = "base64:";
+  static final String BASE64_PREFIX = "base64:";
 
   private static final int MAX_SHOWN = 20;
 
@@ -27,11 +27,11 @@ public final class OneLine {
    */
   public static String of(@Nullable String text, @Nullable String base64) {
     if (text == null) {
-      return MARK + (base64 == null ? "" : base64);
+      return BASE64_PREFIX + (base64 == null ? "" : base64);
     }
     return text.codePoints().noneMatch(OneLine::isControl)
         ? text
-        : MARK + Base64.getEncoder().encodeToString(text.getBytes(StandardCharsets.UTF_8));
+        : BASE64_PREFIX + Base64.getEncoder().encodeToString(text.getBytes(StandardCharsets.UTF_8));
   }
 
   /** Decodes the bytes as UTF-8, or returns empty if they are not valid UTF-8. */
@@ -52,7 +52,7 @@ public final class OneLine {
   }
 
   /** Truncates a word from the input for use in a message. */
-  public static String shortened(String word) {
+  public static String abbreviate(String word) {
     return word.length() > MAX_SHOWN ? word.substring(0, MAX_SHOWN) + "..." : word;
   }
 
@@ -64,7 +64,7 @@ public final class OneLine {
   /** Returns the JSON parser's error message without its references to parser options. */
   public static String jsonProblem(@Nullable String message) {
     return printable(
-        ParserMessages.plain(message)
+        ParserMessages.simplify(message)
             .replace("maybe a (non-standard) comment?", "a comment is a line that begins with #"));
   }
 

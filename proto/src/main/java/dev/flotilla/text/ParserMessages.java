@@ -11,12 +11,13 @@ import org.jspecify.annotations.Nullable;
 public final class ParserMessages {
   private static final int MAX_CHARS = 200;
 
-  private static final Pattern NO_NUMBER = Pattern.compile("Non-standard token '([^']{1,12})'");
+  private static final Pattern NON_STANDARD_NUMBER =
+      Pattern.compile("Non-standard token '([^']{1,12})'");
 
   /**
    * Matches the point at which a message starts to mention parser settings, classes or token types.
    */
-  private static final Pattern FOR_PROGRAMMERS =
+  private static final Pattern INTERNAL_DETAILS =
       Pattern.compile(
           " \\((start marker|for \\w+ starting|not recognized|bound as|(?!')[^()]*`)|: enable `|\\n"
               + "|(?<=end-of-input) in (null|[A-Z_]+)$");
@@ -28,16 +29,16 @@ public final class ParserMessages {
    *
    * @param message Jackson's original message, without the location
    */
-  public static String plain(@Nullable String message) {
+  public static String simplify(@Nullable String message) {
     String text = String.valueOf(message);
-    Matcher noNumber = NO_NUMBER.matcher(text);
-    if (noNumber.lookingAt()) {
-      return noNumber.group(1) + " is not a number that JSON allows";
+    Matcher nonStandard = NON_STANDARD_NUMBER.matcher(text);
+    if (nonStandard.lookingAt()) {
+      return nonStandard.group(1) + " is not a number that JSON allows";
     }
     if (text.startsWith("Trailing token")) {
       return "a second value follows the first";
     }
-    String cause = FOR_PROGRAMMERS.split(text.replaceFirst(", from `[^`]*`", ""), 2)[0];
+    String cause = INTERNAL_DETAILS.split(text.replaceFirst(", from `[^`]*`", ""), 2)[0];
     return cause.substring(0, Math.min(cause.length(), MAX_CHARS));
   }
 }

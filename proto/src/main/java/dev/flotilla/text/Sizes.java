@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
  * exact.
  */
 public final class Sizes {
-  public static final String FORM = "a size such as 4KiB, 16MiB or a number of bytes";
+  public static final String EXPECTED_FORMAT = "a size such as 4KiB, 16MiB or a number of bytes";
 
   private static final Pattern SIZE =
       Pattern.compile(
@@ -32,15 +32,15 @@ public final class Sizes {
    * @throws InvalidValueException if the text is malformed, overflows, or would be rounded to zero
    */
   public static long parse(String text) {
-    Matcher size = SIZE.matcher(InvalidValueException.stripped(FORM, text));
+    Matcher size = SIZE.matcher(InvalidValueException.stripAndCheckLength(EXPECTED_FORMAT, text));
     if (!size.matches()) {
-      throw new InvalidValueException(FORM, text, "");
+      throw new InvalidValueException(EXPECTED_FORMAT, text, "");
     }
     String prefix = size.group(3);
     int shift = prefix == null ? 0 : 10 * (1 + "kmgt".indexOf(prefix.toLowerCase(Locale.ROOT)));
     long whole = Long.parseLong("0" + size.group(1));
     if (whole > Long.MAX_VALUE >> shift) {
-      throw new InvalidValueException(FORM, text, "that is too large");
+      throw new InvalidValueException(EXPECTED_FORMAT, text, "that is too large");
     }
     String fraction = size.group(2);
     if (fraction == null) {
@@ -50,7 +50,7 @@ public final class Sizes {
     long bytes = (whole << shift) + (millionths << shift) / 1_000_000;
     // A fraction needs a unit, because 1.000 means a thousand in some locales.
     if (shift == 0 || (bytes == 0 && millionths > 0)) {
-      throw new InvalidValueException(FORM, text, "bytes have no fractions");
+      throw new InvalidValueException(EXPECTED_FORMAT, text, "bytes have no fractions");
     }
     return bytes;
   }

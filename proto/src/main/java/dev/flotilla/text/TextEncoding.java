@@ -15,7 +15,7 @@ import java.util.Optional;
 
 /** Detects the Unicode encoding of a text from its first bytes, and converts the text to UTF-8. */
 public final class TextEncoding {
-  private static final int MARK_BYTES = 4;
+  private static final int MAX_BOM_BYTES = 4;
 
   private TextEncoding() {}
 
@@ -27,35 +27,35 @@ public final class TextEncoding {
    *     ForeignFormats})
    */
   public static InputStream toUtf8(InputStream bytes) throws IOException {
-    Peeking in = new Peeking(bytes);
+    PeekingStream in = new PeekingStream(bytes);
     byte[] head = in.head();
     Optional<String> foreign = ForeignFormats.describe(head);
     if (foreign.isPresent()) {
       throw new IOException("it is " + foreign.get());
     }
-    String start = HexFormat.of().formatHex(head, 0, Math.min(head.length, MARK_BYTES));
+    String start = HexFormat.of().formatHex(head, 0, Math.min(head.length, MAX_BOM_BYTES));
     if (start.startsWith("efbbbf")) {
       in.skipNBytes(3);
       return in;
     }
     // Without a byte order mark, the zero bytes of the first character reveal the encoding.
     if (start.matches("fffe0000|(?!00)..000000")) {
-      return new Converted(in, Charset.forName("UTF-32LE"));
+      return new TranscodingStream(in, Charset.forName("UTF-32LE"));
     }
     if (start.matches("0000feff|000000(?!00)..")) {
-      return new Converted(in, Charset.forName("UTF-32BE"));
+      return new TranscodingStream(in, Charset.forName("UTF-32BE"));
     }
     if (start.matches("(fffe|feff).*")) {
-      return new Converted(in, StandardCharsets.UTF_16);
+      return new TranscodingStream(in, StandardCharsets.UTF_16);
     }
     if (start.matches("(?!00)..00.*")) {
-      return new Converted(in, StandardCharsets.UTF_16LE);
+      return new TranscodingStream(in, StandardCharsets.UTF_16LE);
     }
-    return start.matches("00(?!00)..+") ? new Converted(in, StandardCharsets.UTF_16BE) : in;
+    return start.matches("00(?!00)..+") ? new TranscodingStream(in, StandardCharsets.UTF_16BE) : in;
   }
 
-  private static final class Peeking extends BufferedInputStream {
-    Peeking(InputStream in) {
+  private static final class PeekingStream extends BufferedInputStream {
+    PeekingStream(InputStream in) {
       super(in);
     }
 
@@ -64,20 +64,20 @@ public final class TextEncoding {
      * the writer of a pipe may be waiting for a response to its first line.
      */
     byte[] head() throws IOException {
-      mark(MARK_BYTES);
-      var unused = readNBytes(MARK_BYTES);
+      mark(MAX_BOM_BYTES);
+      var unused = readNBytes(MAX_BOM_BYTES);
       reset();
       return Arrays.copyOf(buf, Math.min(count, ForeignFormats.HEAD_BYTES));
     }
   }
 
-  private static final class Converted extends InputStream {
+  private static final class TranscodingStream extends InputStream {
     private final Reader reader;
     private final Charset charset;
     private final char[] chars = new char[4_096];
     private InputStream converted = InputStream.nullInputStream();
 
-    Converted(InputStream in, Charset charset) {
+    TranscodingStream(InputStream in, Charset charset) {
       this.reader = new InputStreamReader(in, charset.newDecoder());
       this.charset = charset;
     }

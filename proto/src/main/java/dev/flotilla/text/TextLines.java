@@ -32,8 +32,8 @@ public final class TextLines {
   private final byte[] buffer = new byte[8_192];
   private int position;
   private int limit;
-  private long number;
-  private boolean returnEndsLines = true;
+  private long lineNumber;
+  private boolean bareCrEndsLines = true;
 
   /** Thrown when a line cannot be read as text. The following lines can still be read. */
   public static final class BadLineException extends IOException {
@@ -41,8 +41,8 @@ public final class TextLines {
 
     private final String problem;
 
-    BadLineException(long number, String problem) {
-      super("line " + number + " " + problem);
+    BadLineException(long lineNumber, String problem) {
+      super("line " + lineNumber + " " + problem);
       this.problem = problem;
     }
 
@@ -59,8 +59,8 @@ public final class TextLines {
   }
 
   /** Returns the 1-based number of the last line read. */
-  public long number() {
-    return number;
+  public long lineNumber() {
+    return lineNumber;
   }
 
   /**
@@ -88,10 +88,10 @@ public final class TextLines {
         }
       }
     }
-    number++;
+    lineNumber++;
     if (line.size() > maxLineBytes) {
       throw new BadLineException(
-          number, "is too long: it has more than " + maxLineBytes + " bytes");
+          lineNumber, "is too long: it has more than " + maxLineBytes + " bytes");
     }
     String text = decode(line.toByteArray());
     // Concatenated files have byte order marks at the start of later lines.
@@ -114,10 +114,10 @@ public final class TextLines {
       position++;
       isLineFeed = true;
     }
-    if (isLineFeed && number == 0) {
-      returnEndsLines = false;
+    if (isLineFeed && lineNumber == 0) {
+      bareCrEndsLines = false;
     }
-    return isLineFeed || returnEndsLines || peek() < 0;
+    return isLineFeed || bareCrEndsLines || peek() < 0;
   }
 
   private int peek() throws IOException {
@@ -140,10 +140,10 @@ public final class TextLines {
       // too.
       if (BINARY.matcher(new String(buffer, 0, limit, StandardCharsets.ISO_8859_1)).find()
           || BINARY.matcher(lenient).find()) {
-        throw new BadLineException(number, "is binary data, not text");
+        throw new BadLineException(lineNumber, "is binary data, not text");
       }
       throw new BadLineException(
-          number,
+          lineNumber,
           ("is not UTF-8 text: it has the byte 0x%02X in column %d. If the file is in another"
                   + " encoding, such as Windows-1252, save it as UTF-8")
               .formatted(line[bytes.position()], text.position() + 1));

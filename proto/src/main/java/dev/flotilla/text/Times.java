@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
  * or a duration before now. A time zone is never assumed, because the result could be hours off.
  */
 public final class Times {
-  public static final String FORM =
+  public static final String EXPECTED_FORMAT =
       "a time with its zone, such as 2026-03-01T14:04:00Z, 2026-03-01 15:04 +0100, @1772373840 or -5m";
 
   /**
@@ -45,9 +45,10 @@ public final class Times {
   public static Instant parse(String text, Instant now) {
     try {
       return Instant.ofEpochMilli(
-          read(InvalidValueException.stripped(FORM, text), now).toEpochMilli());
+          read(InvalidValueException.stripAndCheckLength(EXPECTED_FORMAT, text), now)
+              .toEpochMilli());
     } catch (DateTimeException | ArithmeticException e) {
-      throw new InvalidValueException(FORM, text, "there is no such time");
+      throw new InvalidValueException(EXPECTED_FORMAT, text, "there is no such time");
     }
   }
 
@@ -61,7 +62,7 @@ public final class Times {
     Matcher epoch = EPOCH.matcher(text);
     if (epoch.matches()) {
       if (epoch.group(1).length() > MAX_EPOCH_DIGITS) {
-        throw new InvalidValueException(FORM, text, "@ takes seconds, not milliseconds");
+        throw new InvalidValueException(EXPECTED_FORMAT, text, "@ takes seconds, not milliseconds");
       }
       String fraction = epoch.group(2);
       return Instant.ofEpochSecond(
@@ -70,12 +71,12 @@ public final class Times {
     }
     Matcher ago = AGO.matcher(text);
     if (!ago.matches()) {
-      throw new InvalidValueException(FORM, text, "");
+      throw new InvalidValueException(EXPECTED_FORMAT, text, "");
     }
     try {
       return now.minus(Durations.parse(ago.group(ago.group(1) == null ? 2 : 1)));
     } catch (InvalidValueException e) {
-      throw new InvalidValueException(FORM, text, e.why());
+      throw new InvalidValueException(EXPECTED_FORMAT, text, e.reason());
     }
   }
 }

@@ -47,14 +47,14 @@ public record CertificateIdentity(String cluster, Role role, String name) {
     }
   }
 
-  private static final Pattern FORM =
+  private static final Pattern URI_PATTERN =
       Pattern.compile("flotilla://([A-Za-z0-9._-]{1,63})/([a-z]{1,16})/([A-Za-z0-9._@-]{1,128})");
 
   /** The type of a URI among subject alternative names (RFC 5280, 4.2.1.6). */
   private static final int URI_TYPE = 6;
 
   public CertificateIdentity {
-    if (!FORM.matcher("flotilla://" + cluster + "/" + role + "/" + name).matches()) {
+    if (!URI_PATTERN.matcher("flotilla://" + cluster + "/" + role + "/" + name).matches()) {
       throw new IllegalArgumentException(
           "expected letters, digits, dots and dashes: " + cluster + ", " + name);
     }
@@ -66,7 +66,7 @@ public record CertificateIdentity(String cluster, Role role, String name) {
 
   /** Parses an identity URI, or returns empty if it is malformed or has an unknown role. */
   public static Optional<CertificateIdentity> parse(String uri) {
-    Matcher parts = FORM.matcher(uri);
+    Matcher parts = URI_PATTERN.matcher(uri);
     return parts.matches()
         ? Arrays.stream(Role.values())
             .filter(role -> role.toString().equals(parts.group(2)))

@@ -68,7 +68,7 @@ record CertificateSet(
     // Revocation lists from authorities that are no longer trusted are ignored.
     List<X509CRL> lists = found.stream().filter(list -> isIssuedByAny(authorities, list)).toList();
     for (X509CRL list : lists) {
-      if (authorities.stream().noneMatch(authority -> signed(authority, list))) {
+      if (authorities.stream().noneMatch(authority -> hasSigned(authority, list))) {
         throw new IOException(file + ": a list has a wrong signature");
       }
     }
@@ -81,7 +81,7 @@ record CertificateSet(
             authority -> authority.getSubjectX500Principal().equals(list.getIssuerX500Principal()));
   }
 
-  private static boolean signed(X509Certificate authority, X509CRL list) {
+  private static boolean hasSigned(X509Certificate authority, X509CRL list) {
     try {
       list.verify(authority.getPublicKey());
       return true;

@@ -86,13 +86,13 @@ public final class Credentials implements AutoCloseable {
   private final AdvancedTlsX509TrustManager trust;
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
   private final List<OpenSslServerSessionContext> sessions = new CopyOnWriteArrayList<>();
-  private final PeriodicTask reloading = Tasks.PROCESS.named("certificates");
-  private final PeriodicTask checking = Tasks.PROCESS.named("connection-check");
+  private final PeriodicTask reloadTask = Tasks.PROCESS.named("certificates");
+  private final PeriodicTask connectionCheckTask = Tasks.PROCESS.named("connection-check");
   private final SslContext server;
   private final SslContext client;
   private volatile CertificateSet current;
-  private long generations;
-  private String problem = "";
+  private long reloadCount;
+  private String lastError = "";
 
   private Credentials(CertificateFiles files, InstantSource clock)
       throws IOException, GeneralSecurityException {
@@ -104,7 +104,7 @@ public final class Credentials implements AutoCloseable {
             .setVerification(Verification.CERTIFICATE_AND_HOST_NAME_VERIFICATION)
             .setSslSocketAndEnginePeerVerifier(new PeerCheck())
             .build();
-    use(current);
+    install(current);
     this.server =
         build(
             GrpcSslContexts.configure(
@@ -130,27 +130,27 @@ public final class Credentials implements AutoCloseable {
   public static Credentials load(CertificateFiles files, InstantSource clock) throws IOException {
     try {
       Credentials loaded = new Credentials(files, clock);
-      loaded.reloading.repeat(RELOAD_INTERVAL, loaded::reloadAndCheck);
+      loaded.reloadTask.repeat(RELOAD_INTERVAL, loaded::reloadAndCheck);
       return loaded;
     } catch (GeneralSecurityException e) {
       throw new IOException(files.authorities() + ": " + e.getMessage(), e);
     }
   }
 
-  private void use(CertificateSet found) throws IOException, GeneralSecurityException {
+  private void install(CertificateSet found) throws IOException, GeneralSecurityException {
     trust.updateTrustCredentials(found.authorities().toArray(X509Certificate[]::new));
     keys.updateIdentityCredentials(found.chain().toArray(X509Certificate[]::new), found.key());
     current = found;
     // Invalidate any session tickets that BoringSSL issued before this reload.
-    byte[] generation = Long.toHexString(++generations).getBytes(StandardCharsets.US_ASCII);
-    sessions.forEach(each -> each.setSessionIdContext(generation));
+    byte[] sessionIdContext = Long.toHexString(++reloadCount).getBytes(StandardCharsets.US_ASCII);
+    sessions.forEach(each -> each.setSessionIdContext(sessionIdContext));
   }
 
   private void reloadAndCheck() throws IOException {
     try {
       reload();
     } finally {
-      checking.run(() -> listeners.forEach(Runnable::run));
+      connectionCheckTask.run(() -> listeners.forEach(Runnable::run));
     }
   }
 
@@ -160,9 +160,9 @@ public final class Credentials implements AutoCloseable {
         throw new IOException(files.revoked() + ": there is no such file any more");
       }
       CertificateSet found = CertificateSet.read(files);
-      problem = "";
+      lastError = "";
       if (!found.sameAs(current)) {
-        use(found);
+        install(found);
         log.info(
             "event=certificates-replaced file={} expires={} authorities={} revoked={}",
             files.certificate(),
@@ -172,8 +172,8 @@ public final class Credentials implements AutoCloseable {
       }
     } catch (IOException | GeneralSecurityException | RuntimeException e) {
       String text = String.valueOf(e.getMessage());
-      if (!text.equals(problem)) {
-        problem = text;
+      if (!text.equals(lastError)) {
+        lastError = text;
         log.warn("event=certificates-not-replaced problem=\"{}\"", text);
       }
       throw new IOException(text, e);
@@ -184,7 +184,7 @@ public final class Credentials implements AutoCloseable {
    * Registers a listener that is called every two seconds, on a thread that may block. The listener
    * should pass its open connections to {@link #closeIfInvalid}.
    */
-  public void onCheck(Runnable listener) {
+  public void addCheckListener(Runnable listener) {
     listeners.add(listener);
   }
 
@@ -277,12 +277,12 @@ public final class Credentials implements AutoCloseable {
     try {
       SslContext context =
           builder
-              .trustManager(new UnlistedIssuers(trust))
+              .trustManager(new NoIssuersTrustManager(trust))
               .protocols(PROTOCOL)
               .sessionTimeout(SESSION_SECONDS)
               .build();
-      if (context.sessionContext() instanceof OpenSslServerSessionContext ofServer) {
-        sessions.add(ofServer);
+      if (context.sessionContext() instanceof OpenSslServerSessionContext serverSessions) {
+        sessions.add(serverSessions);
       }
       return context;
     } catch (SSLException e) {
@@ -304,8 +304,8 @@ public final class Credentials implements AutoCloseable {
   /** Stops reading the files. Connections are not affected. */
   @Override
   public void close() {
-    reloading.close();
-    checking.close();
+    reloadTask.close();
+    connectionCheckTask.close();
   }
 
   /** Checks revocation and cluster name, in addition to the standard validation. */

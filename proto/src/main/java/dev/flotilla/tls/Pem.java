@@ -40,12 +40,12 @@ public final class Pem {
    * Returns a TLS context for a client that has no certificate and trusts the authorities in the
    * file.
    */
-  public static SSLContext trusting(Path file) throws IOException {
+  public static SSLContext clientContext(Path file) throws IOException {
     try {
       KeyStore authorities = KeyStore.getInstance(KeyStore.getDefaultType());
       authorities.load(null, null);
-      for (X509Certificate one : certificates(file)) {
-        authorities.setCertificateEntry(Integer.toString(authorities.size()), one);
+      for (X509Certificate certificate : certificates(file)) {
+        authorities.setCertificateEntry(Integer.toString(authorities.size()), certificate);
       }
       TrustManagerFactory trust =
           TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
@@ -81,7 +81,7 @@ public final class Pem {
    * Returns whether a file could not be read for lack of permission, in which case replacing its
    * content would not help.
    */
-  public static boolean isDenied(IOException failure) {
+  public static boolean isAccessDenied(IOException failure) {
     return failure.getCause() instanceof AccessDeniedException;
   }
 
@@ -89,7 +89,7 @@ public final class Pem {
     try (InputStream in = Files.newInputStream(file)) {
       return new ByteArrayInputStream(TextEncoding.toUtf8(in).readAllBytes());
     } catch (IOException e) {
-      throw new IOException(file + ": " + TextFile.why(e), e);
+      throw new IOException(file + ": " + TextFile.describeFailure(e), e);
     }
   }
 }

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * clear error.
  */
 public final class TlsDetector extends OptionalSslHandler {
-  private static final AttributeKey<Boolean> DETECTS =
+  private static final AttributeKey<Boolean> IS_TLS_PORT =
       AttributeKey.valueOf(TlsDetector.class, "detects");
   private static final AttributeKey<Boolean> PLAIN_TEXT =
       AttributeKey.valueOf(TlsDetector.class, "plain-text");
@@ -27,7 +27,7 @@ public final class TlsDetector extends OptionalSslHandler {
 
   @Override
   public void handlerAdded(ChannelHandlerContext context) {
-    context.channel().attr(DETECTS).set(true);
+    context.channel().attr(IS_TLS_PORT).set(true);
   }
 
   @Override
@@ -45,7 +45,7 @@ public final class TlsDetector extends OptionalSslHandler {
   public static @Nullable SSLSession session(Channel connection) {
     // Called for each request; connections without TLS need not search their pipeline.
     SslHandler tls =
-        connection.hasAttr(DETECTS) ? connection.pipeline().get(SslHandler.class) : null;
+        connection.hasAttr(IS_TLS_PORT) ? connection.pipeline().get(SslHandler.class) : null;
     return tls == null ? null : tls.engine().getSession();
   }
 }

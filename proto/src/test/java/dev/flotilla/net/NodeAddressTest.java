@@ -23,8 +23,8 @@ final class NodeAddressTest {
 
   @Test
   void onlyNamesNeedALookup() {
-    assertThat(NodeAddress.parse("127.0.0.1:1").withoutLookup()).isPresent();
-    assertThat(NodeAddress.parse("[::1]:1").withoutLookup()).isPresent();
-    assertThat(NodeAddress.parse("localhost:1").withoutLookup()).isEmpty();
+    assertThat(NodeAddress.parse("127.0.0.1:1").literalAddress()).isPresent();
+    assertThat(NodeAddress.parse("[::1]:1").literalAddress()).isPresent();
+    assertThat(NodeAddress.parse("localhost:1").literalAddress()).isEmpty();
   }
 }

@@ -20,7 +20,7 @@ class ReplyBudgetTest {
   /** Returns what it holds afterwards. */
   private static int fill(ReplyBudget.Account account) {
     int bytes = 0;
-    while (account.tryHold(10)) {
+    while (account.tryReserve(10)) {
       bytes += 10;
     }
     return bytes;
@@ -30,7 +30,7 @@ class ReplyBudgetTest {
   void clientsThatDoNotReadLeaveRoomForOthers() {
     assertThat(fill(open("first"))).isEqualTo(500);
     assertThat(fill(open("second"))).isEqualTo(250);
-    assertThat(open("third").tryHold(200)).isTrue();
+    assertThat(open("third").tryReserve(200)).isTrue();
     assertThat(budget.heldBytes()).isEqualTo(950);
     assertThat(budget.refused()).isEqualTo(2);
     assertThat(disconnected).isEmpty();
@@ -42,12 +42,12 @@ class ReplyBudgetTest {
     fill(first);
     first.release(200);
     assertThat(budget.heldBytes()).isEqualTo(300);
-    assertThat(first.tryHold(200)).isTrue();
+    assertThat(first.tryReserve(200)).isTrue();
     first.close();
     assertThat(budget.heldBytes()).isZero();
     first.release(100);
-    first.hold(100);
-    first.tryHold(100);
+    first.forceReserve(100);
+    first.tryReserve(100);
     first.close();
     assertThat(budget.heldBytes()).isZero();
   }
@@ -57,24 +57,24 @@ class ReplyBudgetTest {
     ReplyBudget.Account reader = open("reader");
     ReplyBudget.Account large = open("large");
     ReplyBudget.Account small = open("small");
-    small.hold(100);
-    reader.hold(100);
+    small.forceReserve(100);
+    reader.forceReserve(100);
     fill(large);
     for (int i = 0; i < 5; i++) {
       nowNanos += ReplyBudget.STALLED_NANOS / 5;
       assertThat(disconnected).isEmpty();
       reader.release(50);
-      reader.hold(50);
-      large.tryHold(900);
+      reader.forceReserve(50);
+      large.tryReserve(900);
     }
     assertThat(disconnected).containsExactly("large");
     assertThat(budget.heldBytes()).isEqualTo(200);
 
     nowNanos += ReplyBudget.STALLED_NANOS;
-    assertThat(reader.tryHold(500)).isTrue();
+    assertThat(reader.tryReserve(500)).isTrue();
     assertThat(disconnected).containsExactly("large");
     reader.release(500);
-    assertThat(reader.tryHold(900)).isFalse();
+    assertThat(reader.tryReserve(900)).isFalse();
     assertThat(disconnected).containsExactly("large", "small");
     assertThat(budget.disconnected()).isEqualTo(2);
   }
@@ -84,9 +84,9 @@ class ReplyBudgetTest {
     ReplyBudget.Account large = open("large");
     fill(large);
     ReplyBudget.Account other = open("other");
-    other.hold(400);
+    other.forceReserve(400);
     assertThat(disconnected).isEmpty();
-    other.hold(200);
+    other.forceReserve(200);
     assertThat(disconnected).hasSize(1);
     assertThat(budget.heldBytes()).isLessThanOrEqualTo(MAX);
   }

@@ -71,9 +71,9 @@ public interface BackupHandler {
    *
    * @param archived the last archived index of each group. Nothing has been archived of groups that
    *     are not listed
-   * @param forMillis the time after which the request expires
+   * @param ttlMillis the time after which the request expires
    */
-  void keepLog(String agent, Map<Integer, Long> archived, long forMillis);
+  void keepLog(String agent, Map<Integer, Long> archived, long ttlMillis);
 
   /**
    * Sets the backup progress that the node's status reports.

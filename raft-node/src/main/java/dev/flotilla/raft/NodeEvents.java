@@ -17,13 +17,13 @@ import org.jspecify.annotations.Nullable;
  * cheap enough.
  */
 public final class NodeEvents {
-  static final int KEPT = 256;
+  static final int MAX_EVENTS = 256;
 
   /**
    * The number of mass deletion events retained. Database flushes and prefix deletes each have this
    * limit, so that neither crowds out other events.
    */
-  static final int KEPT_DELETIONS = 24;
+  static final int MAX_DELETION_EVENTS = 24;
 
   private static final long NUMBERS_PER_MILLI = 1_000;
 
@@ -66,14 +66,14 @@ public final class NodeEvents {
                 old.getKind() == event.getKind()
                     && old.getWholeDatabase() == event.getWholeDatabase())
             .toList();
-    if (similar.size() == KEPT_DELETIONS) {
+    if (similar.size() == MAX_DELETION_EVENTS) {
       recent.remove(similar.getFirst());
     }
     append(event, event.toBuilder().setText(MassDeletions.describe(deletion)).build());
   }
 
   private void append(NodeEvent kept, NodeEvent logged) {
-    if (recent.size() == KEPT) {
+    if (recent.size() == MAX_EVENTS) {
       recent.removeFirst();
     }
     recent.addLast(kept);

@@ -71,7 +71,7 @@ public final class NodeMetrics {
   }
 
   private double ratio(AtomicLong busy, long nowNanos) {
-    long up = nowNanos - startedNanos;
-    return up <= 0 ? 0 : Math.min(1, (double) busy.get() / up);
+    long uptimeNanos = nowNanos - startedNanos;
+    return uptimeNanos <= 0 ? 0 : Math.min(1, (double) busy.get() / uptimeNanos);
   }
 }

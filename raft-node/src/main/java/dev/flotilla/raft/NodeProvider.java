@@ -45,7 +45,7 @@ public interface NodeProvider {
       return CompletableFuture.failedFuture(new UnsupportedOperationException());
     }
 
-    default CompletableFuture<ReplicaCopy> stopReplica(ReplicaCopy read) {
+    default CompletableFuture<ReplicaCopy> stopReplica(ReplicaCopy expectedCopy) {
       return CompletableFuture.failedFuture(new UnsupportedOperationException());
     }
 

@@ -186,11 +186,11 @@ public final class RaftNode implements AutoCloseable {
   /**
    * Makes a permanent copy of a replica, and then deletes the replica.
    *
-   * @param read the result of {@link #copyReplica}. Nothing happens if the replica has changed
-   *     since
+   * @param expectedCopy the result of {@link #copyReplica}. Nothing happens if the replica has
+   *     changed since
    */
-  public CompletableFuture<ReplicaCopy> stopReplica(ReplicaCopy read) {
-    return runtime.stopReplica(read);
+  public CompletableFuture<ReplicaCopy> stopReplica(ReplicaCopy expectedCopy) {
+    return runtime.stopReplica(expectedCopy);
   }
 
   /** Returns the groups that have data on this node, whether or not their replicas are open. */

@@ -32,11 +32,11 @@ public final class RaftNodeBuilder {
           log.error("the node has stopped, restart the process: {}", reason, cause);
 
   RaftNodeBuilder(int node, Map<Integer, String> addresses, Path directory) {
-    String own = addresses.get(node);
-    if (own == null) {
+    String ownAddress = addresses.get(node);
+    if (ownAddress == null) {
       throw new IllegalArgumentException("no address for node " + node + " in " + addresses);
     }
-    NodeAddress.parse(own); // refuses a malformed address before anything is opened
+    NodeAddress.parse(ownAddress); // refuses a malformed address before anything is opened
     this.node = node;
     this.addresses = new TreeMap<>(addresses);
     this.directory = directory;

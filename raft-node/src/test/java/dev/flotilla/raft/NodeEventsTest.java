@@ -68,10 +68,10 @@ final class NodeEventsTest {
 
   @Test
   void theOldestAreForgotten() {
-    for (int i = 0; i < NodeEvents.KEPT + 10; i++) {
+    for (int i = 0; i < NodeEvents.MAX_EVENTS + 10; i++) {
       publish("event " + i);
     }
-    assertThat(events.after(0)).hasSize(NodeEvents.KEPT);
+    assertThat(events.after(0)).hasSize(NodeEvents.MAX_EVENTS);
     assertThat(events.after(0).getFirst().getText()).isEqualTo("event 10");
   }
 
@@ -92,13 +92,13 @@ final class NodeEventsTest {
     MassDeletion.Builder deletion = MassDeletion.newBuilder().setCaller("ann").setAtMillis(5);
     events.addDeletion(deletion.setOperation("FLUSHALL").build());
     deletion.setOperation("a delete").setKey(ByteString.copyFromUtf8("secret"));
-    for (int i = 0; i < NodeEvents.KEPT; i++) {
+    for (int i = 0; i < NodeEvents.MAX_EVENTS; i++) {
       events.addDeletion(deletion.build());
     }
 
     assertThat(events.after(0))
         .extracting(NodeEvent::getText)
-        .hasSize(2 + NodeEvents.KEPT_DELETIONS)
+        .hasSize(2 + NodeEvents.MAX_DELETION_EVENTS)
         .startsWith("started", "ann began FLUSHALL", "ann began a delete");
     assertThat(events.after(0).getLast().getAtMillis()).isEqualTo(5);
     assertThat(logged.getLast()).contains("secret");

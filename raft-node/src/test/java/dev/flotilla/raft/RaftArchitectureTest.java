@@ -147,7 +147,7 @@ final class RaftArchitectureTest {
             "dev.flotilla.raft.node..",
             "dev.flotilla.raft.recovery..")
         .and()
-        .doNotHaveFullyQualifiedName("dev.flotilla.raft.node.AgentRunner")
+        .doNotHaveFullyQualifiedName("dev.flotilla.raft.node.PollingThread")
         .and()
         .doNotHaveFullyQualifiedName("dev.flotilla.raft.RaftNode")
         .should()

@@ -64,7 +64,7 @@ class OrderedCollectionsTest {
   }
 
   private String resp3(String line) {
-    return RespEncoder.bytes(RespVersion.RESP3, redis.run(line))
+    return RespEncoder.encode(RespVersion.RESP3, redis.run(line))
         .toStringUtf8()
         .replace("\r\n", " ");
   }

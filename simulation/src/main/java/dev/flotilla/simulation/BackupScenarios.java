@@ -1,6 +1,6 @@
 package dev.flotilla.simulation;
 
-import dev.flotilla.simulation.control.Step;
+import dev.flotilla.simulation.control.MoveStep;
 import dev.flotilla.simulation.faults.Fault;
 import dev.flotilla.simulation.faults.FaultPlanner;
 import dev.flotilla.simulation.workload.WorkloadPlan;
@@ -26,31 +26,33 @@ public final class BackupScenarios {
 
   private BackupScenarios() {}
 
-  static Scenario draw(long seed, Scenarios.Profile profile) {
+  static Scenario generate(long seed, Scenarios.Profile profile) {
     SplittableRandom random = new SplittableRandom(seed);
     int nodes = REPLICAS + random.nextInt(4);
-    TreeMap<Integer, SortedSet<Integer>> hosted = new TreeMap<>();
+    TreeMap<Integer, SortedSet<Integer>> membersByGroup = new TreeMap<>();
     for (int group : List.of(Topology.META, Topology.KEYSPACE, 1, 2)) {
       TreeSet<Integer> members = new TreeSet<>();
       while (members.size() < REPLICAS) {
         members.add(1 + random.nextInt(nodes));
       }
-      hosted.put(group, members);
+      membersByGroup.put(group, members);
     }
-    Topology topology = new Topology(nodes, hosted, 1 + random.nextInt(2));
+    Topology topology = new Topology(nodes, membersByGroup, 1 + random.nextInt(2));
     int chaosMillis = 6_000 + random.nextInt(4_000);
     List<Fault> faults =
         new FaultPlanner(random.split(), topology, Scenarios.FIRST_FAULT_MILLIS, chaosMillis)
-            .drawWithChanges(profile.faults);
-    for (Step step : Step.values()) {
+            .generateForControlPlane(profile.faults);
+    for (MoveStep step : MoveStep.values()) {
       if (random.nextInt(3) == 0) {
         faults.addFirst(
             new Fault(
                 Fault.Kind.CUT_AT_STEP, Scenarios.FIRST_FAULT_MILLIS, 0, 0, 0, step.ordinal()));
       }
     }
-    Scenario calm = of(seed, topology, faults, chaosMillis);
-    return random.nextBoolean() ? calm : calm.withLinks(Scenarios.links(random.split(), profile));
+    Scenario onReliableNetwork = of(seed, topology, faults, chaosMillis);
+    return random.nextBoolean()
+        ? onReliableNetwork
+        : onReliableNetwork.withLinks(Scenarios.links(random.split(), profile));
   }
 
   /**
@@ -62,10 +64,10 @@ public final class BackupScenarios {
         seed,
         Scenario.Store.BOTH,
         ElasticScenarios.cluster(topology, new SplittableRandom(~seed)),
-        LinkConditions.CALM,
+        LinkConditions.RELIABLE,
         WORKLOAD,
         faults,
         chaosMillis,
-        EnumSet.of(Scenario.Service.BACKUPS));
+        EnumSet.of(Scenario.Feature.BACKUPS));
   }
 }

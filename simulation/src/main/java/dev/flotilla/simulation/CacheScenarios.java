@@ -12,7 +12,7 @@ import java.util.SplittableRandom;
  * balancers to the scenarios of other profiles.
  */
 final class CacheScenarios {
-  private static final List<Profile> BASES =
+  private static final List<Profile> BASE_PROFILES =
       List.of(Profile.SWARM, Profile.SWARM, Profile.ELASTIC, Profile.TRANSACTIONS, Profile.REDIS);
 
   private static final int MAX_PAUSE_MILLIS = 400;
@@ -20,15 +20,16 @@ final class CacheScenarios {
 
   private CacheScenarios() {}
 
-  static Scenario draw(long seed) {
-    return cached(Scenarios.draw(seed, BASES.get(Math.floorMod(seed, BASES.size()))));
+  static Scenario generate(long seed) {
+    return withCaches(
+        Scenarios.generate(seed, BASE_PROFILES.get(Math.floorMod(seed, BASE_PROFILES.size()))));
   }
 
   /**
    * Returns the scenario with read caches enabled, and with faults that occasionally suspend a
    * balancer.
    */
-  static Scenario cached(Scenario base) {
+  static Scenario withCaches(Scenario base) {
     SplittableRandom random = new SplittableRandom(base.seed() * 37 + 11);
     List<Fault> faults = new ArrayList<>(base.faults());
     for (int at = Scenarios.FIRST_FAULT_MILLIS + random.nextInt(MAX_PAUSE_MILLIS);
@@ -38,6 +39,6 @@ final class CacheScenarios {
       faults.add(new Fault(Fault.Kind.BALANCER_PAUSE, at, millis, 0, 1, random.nextInt(2)));
     }
     faults.sort(Comparator.comparingInt(Fault::atMillis));
-    return TxnScenarios.with(Scenario.Service.CACHES, base.withFaults(faults), false);
+    return TxnScenarios.with(Scenario.Feature.CACHES, base.withFaults(faults), false);
   }
 }

@@ -19,25 +19,25 @@ record ConvergenceCheck(World world, Workload workload, @Nullable SimulatedContr
    * Describes the conditions for convergence that do not hold yet. The list is empty once the
    * cluster has converged.
    */
-  List<String> missing() {
-    List<String> missing = new ArrayList<>();
+  List<String> unmetConditions() {
+    List<String> unmet = new ArrayList<>();
     if (!workload.isIdle()) {
-      missing.add("operations are still under way");
+      unmet.add("operations are still under way");
     }
-    missing.addAll(workload.unfinished());
+    unmet.addAll(workload.unfinished());
     if (control != null) {
-      missing.addAll(control.missing());
+      unmet.addAll(control.unmetConditions());
     }
-    world.groups().forEach(group -> check(group, missing));
-    return missing;
+    world.groups().forEach(group -> check(group, unmet));
+    return unmet;
   }
 
-  private void check(int group, List<String> missing) {
+  private void check(int group, List<String> unmet) {
     List<Integer> leaders = new ArrayList<>();
     for (int node : world.hostsOf(group)) {
       CoreStatus status = world.host(node).status(group);
       if (status == null) {
-        missing.add("n" + node + " is down");
+        unmet.add("n" + node + " is down");
         return;
       }
       if (status.role() == Role.LEADER) {
@@ -46,12 +46,12 @@ record ConvergenceCheck(World world, Workload workload, @Nullable SimulatedContr
     }
     CoreStatus leader = world.leaderStatus(group);
     if (leader == null || leaders.size() > 1) {
-      missing.add("g" + group + " is led by " + leaders);
+      unmet.add("g" + group + " is led by " + leaders);
       return;
     }
     Membership membership = leader.membership();
     if (membership.isJoint() || membership.members().values().stream().anyMatch(Member::promote)) {
-      missing.add("g%d is between two memberships: %s".formatted(group, leader));
+      unmet.add("g%d is between two memberships: %s".formatted(group, leader));
     }
     long commit = leader.commitIndex();
     for (int node : membership.voters()) {
@@ -59,7 +59,7 @@ record ConvergenceCheck(World world, Workload workload, @Nullable SimulatedContr
       if (status == null
           || status.leader() != leaders.getFirst()
           || status.appliedIndex() < commit) {
-        missing.add("n%d of g%d is not up to %d: %s".formatted(node, group, commit, status));
+        unmet.add("n%d of g%d is not up to %d: %s".formatted(node, group, commit, status));
       }
     }
   }
@@ -75,7 +75,7 @@ record ConvergenceCheck(World world, Workload workload, @Nullable SimulatedContr
   }
 
   /** Returns the sum of all groups' highest terms, which is constant in a stable cluster. */
-  long terms() {
+  long termSum() {
     long sum = 0;
     for (int group : world.groups()) {
       long newest = 0;

@@ -26,14 +26,14 @@ final class ElasticScenarios {
 
   private ElasticScenarios() {}
 
-  static Scenario draw(long seed, Scenarios.Profile profile) {
+  static Scenario generate(long seed, Scenarios.Profile profile) {
     SplittableRandom random = new SplittableRandom(seed);
     Topology topology = topology(random.split());
     LinkConditions links = Scenarios.links(random.split(), profile);
     int chaosMillis = 5_000 + random.nextInt(5_000);
     List<Fault> faults =
         new FaultPlanner(random.split(), topology, Scenarios.FIRST_FAULT_MILLIS, chaosMillis)
-            .drawWithChanges(profile.faults);
+            .generateForControlPlane(profile.faults);
     ClusterPlan cluster = cluster(topology, random);
     return new Scenario(
         seed, Scenario.Store.BOTH, cluster, links, workload(random.split()), faults, chaosMillis);
@@ -61,15 +61,15 @@ final class ElasticScenarios {
     if (random.nextInt(3) == 0) {
       groups.add(Topology.KEYSPACE);
     }
-    TreeMap<Integer, SortedSet<Integer>> hosted = new TreeMap<>();
+    TreeMap<Integer, SortedSet<Integer>> membersByGroup = new TreeMap<>();
     for (int group : groups) {
       TreeSet<Integer> members = new TreeSet<>();
       while (members.size() < REPLICAS) {
         members.add(1 + random.nextInt(nodes));
       }
-      hosted.put(group, members);
+      membersByGroup.put(group, members);
     }
-    return new Topology(nodes, hosted, 1 + random.nextInt(2));
+    return new Topology(nodes, membersByGroup, 1 + random.nextInt(2));
   }
 
   private static NodeOptions.Limits limits(SplittableRandom random) {

@@ -10,7 +10,7 @@ import java.util.stream.Collectors;
  * Prints a failed simulation run: the violation, the scenario, the last events and the command that
  * replays the run.
  */
-record FailureReport(RunResult result, Scenarios.Profile profile, Set<Fault.Kind> without) {
+record FailureReport(RunResult result, Scenarios.Profile profile, Set<Fault.Kind> excludedFaults) {
   private static final int LAST_ROWS = 200;
 
   void print(PrintWriter out) {
@@ -28,7 +28,8 @@ record FailureReport(RunResult result, Scenarios.Profile profile, Set<Fault.Kind
     scenario.faults().forEach(fault -> out.println("  " + fault));
     out.println();
     new SpaceTimeDiagram(result.lastEvents()).print(out, LAST_ROWS);
-    String kinds = without.stream().sorted().map(Fault.Kind::name).collect(Collectors.joining(","));
+    String kinds =
+        excludedFaults.stream().sorted().map(Fault.Kind::name).collect(Collectors.joining(","));
     out.printf(
         "%nreplay: flotilla simulate --profile %s --seeds 1 --from %d%s%n",
         profile, scenario.seed(), kinds.isEmpty() ? "" : " --without " + kinds);

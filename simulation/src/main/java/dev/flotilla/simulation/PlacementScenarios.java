@@ -30,13 +30,13 @@ public final class PlacementScenarios {
 
   private PlacementScenarios() {}
 
-  static Scenario draw(long seed, Scenarios.Profile profile) {
+  static Scenario generate(long seed, Scenarios.Profile profile) {
     SplittableRandom random = new SplittableRandom(seed);
     Topology topology = topology(random.split());
     int chaosMillis = 8_000 + random.nextInt(6_000);
     List<Fault> faults =
         new FaultPlanner(random.split(), topology, Scenarios.FIRST_FAULT_MILLIS, chaosMillis)
-            .drawForPlanner(profile.faults);
+            .generateForPlacement(profile.faults);
     return of(seed, topology, faults, chaosMillis);
   }
 
@@ -57,7 +57,7 @@ public final class PlacementScenarios {
         WORKLOAD,
         faults,
         chaosMillis,
-        EnumSet.of(Scenario.Service.PLANNER));
+        EnumSet.of(Scenario.Feature.PLANNER));
   }
 
   /**
@@ -65,23 +65,27 @@ public final class PlacementScenarios {
    * regard to zones.
    */
   private static Topology topology(SplittableRandom random) {
-    int firstNodes = 4 + random.nextInt(3);
+    int initialNodes = 4 + random.nextInt(3);
     int zones = random.nextInt(4) == 0 ? 2 * random.nextInt(2) : REPLICAS;
-    boolean spread = zones == REPLICAS && random.nextBoolean();
+    boolean spreadOverZones = zones == REPLICAS && random.nextBoolean();
     List<Integer> groups = new ArrayList<>(List.of(Topology.META));
     IntStream.rangeClosed(1, 2 + random.nextInt(3)).forEach(groups::add);
-    TreeMap<Integer, SortedSet<Integer>> hosted = new TreeMap<>();
+    TreeMap<Integer, SortedSet<Integer>> membersByGroup = new TreeMap<>();
     for (int group : groups) {
       TreeSet<Integer> members = new TreeSet<>();
       while (members.size() < REPLICAS) {
-        int node = 1 + random.nextInt(firstNodes);
-        if (!spread || members.stream().noneMatch(other -> (other - node) % zones == 0)) {
+        int node = 1 + random.nextInt(initialNodes);
+        if (!spreadOverZones || members.stream().noneMatch(other -> (other - node) % zones == 0)) {
           members.add(node);
         }
       }
-      hosted.put(group, members);
+      membersByGroup.put(group, members);
     }
     return new Topology(
-        firstNodes + random.nextInt(4), hosted, 1 + random.nextInt(2), zones, firstNodes);
+        initialNodes + random.nextInt(4),
+        membersByGroup,
+        1 + random.nextInt(2),
+        zones,
+        initialNodes);
   }
 }

@@ -1,6 +1,6 @@
 package dev.flotilla.simulation;
 
-import dev.flotilla.simulation.world.Marks;
+import dev.flotilla.simulation.world.CoverageMarks;
 import dev.flotilla.simulation.world.Trace;
 import dev.flotilla.simulation.world.Violation;
 import java.util.List;
@@ -24,7 +24,7 @@ public record RunResult(
     long virtualNanos,
     int operations,
     long faults,
-    Marks marks,
+    CoverageMarks marks,
     List<Trace.Event> lastEvents) {
 
   public boolean passed() {

@@ -16,7 +16,7 @@ import java.util.Set;
  * @param seed the source of all randomness in the run
  * @param store the state machine type of the groups
  * @param chaosMillis the time at which all faults end; fault injection starts at one second
- * @param services the optional features and clients that are enabled
+ * @param features the optional features and clients that are enabled
  */
 public record Scenario(
     long seed,
@@ -26,7 +26,7 @@ public record Scenario(
     WorkloadPlan workload,
     List<Fault> faults,
     int chaosMillis,
-    Set<Service> services) {
+    Set<Feature> features) {
 
   /**
    * The state machine types: the sharded key-value store, the etcd-compatible MVCC store, or both.
@@ -39,7 +39,7 @@ public record Scenario(
   }
 
   /** The optional features and clients that a run can enable. */
-  public enum Service {
+  public enum Feature {
     /** Health monitoring and the planner, which places replicas and leaders, are running. */
     PLANNER,
     /**
@@ -60,7 +60,7 @@ public record Scenario(
     /**
      * Redis reads bypass the cache, which would otherwise leave few reads for the leaders to serve.
      */
-    ORDINARY_READS,
+    UNCACHED_READS,
     /** Additional Redis clients subscribe to channels and use CLIENT TRACKING. */
     LISTENERS,
     /**
@@ -99,29 +99,29 @@ public record Scenario(
       WorkloadPlan workload,
       List<Fault> faults,
       int chaosMillis) {
-    this(seed, store, cluster, links, workload, faults, chaosMillis, EnumSet.noneOf(Service.class));
+    this(seed, store, cluster, links, workload, faults, chaosMillis, EnumSet.noneOf(Feature.class));
   }
 
   /** Returns a copy of this scenario with one more feature enabled. */
-  public Scenario with(Service service) {
-    Set<Service> more = EnumSet.of(service);
-    more.addAll(services);
+  public Scenario with(Feature feature) {
+    Set<Feature> more = EnumSet.of(feature);
+    more.addAll(features);
     return new Scenario(seed, store, cluster, links, workload, faults, chaosMillis, more);
   }
 
   Scenario withFaults(List<Fault> others) {
-    return new Scenario(seed, store, cluster, links, workload, others, chaosMillis, services);
+    return new Scenario(seed, store, cluster, links, workload, others, chaosMillis, features);
   }
 
   Scenario withCluster(ClusterPlan other) {
-    return new Scenario(seed, store, other, links, workload, faults, chaosMillis, services);
+    return new Scenario(seed, store, other, links, workload, faults, chaosMillis, features);
   }
 
   Scenario withWorkload(WorkloadPlan other) {
-    return new Scenario(seed, store, cluster, links, other, faults, chaosMillis, services);
+    return new Scenario(seed, store, cluster, links, other, faults, chaosMillis, features);
   }
 
   Scenario withLinks(LinkConditions other) {
-    return new Scenario(seed, store, cluster, other, workload, faults, chaosMillis, services);
+    return new Scenario(seed, store, cluster, other, workload, faults, chaosMillis, features);
   }
 }

@@ -33,60 +33,60 @@ public final class Scenarios {
 
   private Scenarios() {}
 
-  public static Scenario draw(long seed, Profile profile) {
+  public static Scenario generate(long seed, Profile profile) {
     if (profile == Profile.PARALLEL) {
       Scenario serial =
           switch (Math.floorMod(seed, 8)) {
-            case 0 -> draw(seed, Profile.ELASTIC);
-            case 4 -> draw(seed, Profile.SWARM, _ -> manyGroups());
-            default -> draw(seed, Profile.SWARM);
+            case 0 -> generate(seed, Profile.ELASTIC);
+            case 4 -> generate(seed, Profile.SWARM, _ -> manyGroups());
+            default -> generate(seed, Profile.SWARM);
           };
       int threads = 2 << new SplittableRandom(~seed).nextInt(3);
       return serial.withCluster(serial.cluster().withApplyThreads(threads));
     }
     if (profile == Profile.PLACEMENT) {
-      return PlacementScenarios.draw(seed, profile);
+      return PlacementScenarios.generate(seed, profile);
     }
     if (profile == Profile.SITES) {
-      return SiteScenarios.draw(seed, profile);
+      return SiteScenarios.generate(seed, profile);
     }
     if (profile == Profile.BACKUP) {
-      return BackupScenarios.draw(seed, profile);
+      return BackupScenarios.generate(seed, profile);
     }
     if (profile == Profile.TRANSACTIONS) {
-      return TxnScenarios.draw(seed, Scenario.Service.TRANSACTIONS);
+      return TxnScenarios.generate(seed, Scenario.Feature.TRANSACTIONS);
     }
     if (profile == Profile.REDIS) {
-      Scenario drawn =
-          TxnScenarios.draw(seed, Scenario.Service.REDIS).with(Scenario.Service.KEY_COUNTS);
+      Scenario scenario =
+          TxnScenarios.generate(seed, Scenario.Feature.REDIS).with(Scenario.Feature.KEY_COUNTS);
       // Keyspace notifications change the write path of all commands, so only half of the runs
       // enable them.
       return new SplittableRandom(~seed).nextBoolean()
-          ? drawn.with(Scenario.Service.LISTENERS)
-          : drawn;
+          ? scenario.with(Scenario.Feature.LISTENERS)
+          : scenario;
     }
     if (profile == Profile.LARGE) {
-      return TxnScenarios.withLargeJobs(draw(seed, Profile.REDIS));
+      return TxnScenarios.withLargeJobs(generate(seed, Profile.REDIS));
     }
     if (profile == Profile.QUOTAS) {
-      return TxnScenarios.draw(
+      return TxnScenarios.generate(
               seed,
-              Math.floorMod(seed, 3) == 0 ? Scenario.Service.TRANSACTIONS : Scenario.Service.REDIS)
-          .with(Scenario.Service.QUOTAS);
+              Math.floorMod(seed, 3) == 0 ? Scenario.Feature.TRANSACTIONS : Scenario.Feature.REDIS)
+          .with(Scenario.Feature.QUOTAS);
     }
     if (profile == Profile.CACHES) {
-      return CacheScenarios.draw(seed);
+      return CacheScenarios.generate(seed);
     }
     if (profile == Profile.BATCHES) {
-      return ElasticScenarios.draw(seed, profile).with(Scenario.Service.BATCHES);
+      return ElasticScenarios.generate(seed, profile).with(Scenario.Feature.BATCHES);
     }
     if (profile.store == Store.BOTH) {
-      return ElasticScenarios.draw(seed, profile);
+      return ElasticScenarios.generate(seed, profile);
     }
-    return draw(seed, profile, Scenarios::topology);
+    return generate(seed, profile, Scenarios::topology);
   }
 
-  private static Scenario draw(
+  private static Scenario generate(
       long seed, Profile profile, Function<SplittableRandom, Topology> topologies) {
     SplittableRandom random = new SplittableRandom(seed);
     Topology topology = topologies.apply(random.split());
@@ -94,7 +94,7 @@ public final class Scenarios {
     int chaosMillis = 6_000 + random.nextInt(14_000);
     List<Fault> faults =
         new FaultPlanner(random.split(), topology, FIRST_FAULT_MILLIS, chaosMillis)
-            .draw(profile.faults);
+            .generate(profile.faults);
     RaftOptions raft = raft(random.split());
     NodeOptions.Limits limits = limits(random.split());
     SnapshotExchange.Options snapshots =
@@ -118,15 +118,15 @@ public final class Scenarios {
     int size = random.nextInt(6) == 0 ? 5 : 3;
     int nodes = size + random.nextInt(3);
     int groups = 1 + random.nextInt(3);
-    TreeMap<Integer, SortedSet<Integer>> hosted = new TreeMap<>();
+    TreeMap<Integer, SortedSet<Integer>> membersByGroup = new TreeMap<>();
     for (int group = 1; group <= groups; group++) {
       TreeSet<Integer> members = new TreeSet<>();
       while (members.size() < size) {
         members.add(1 + random.nextInt(nodes));
       }
-      hosted.put(group, members);
+      membersByGroup.put(group, members);
     }
-    return new Topology(nodes, hosted, 1 + random.nextInt(2));
+    return new Topology(nodes, membersByGroup, 1 + random.nextInt(2));
   }
 
   /**
@@ -134,11 +134,11 @@ public final class Scenarios {
    * visits only the replicas that have work.
    */
   private static Topology manyGroups() {
-    TreeMap<Integer, SortedSet<Integer>> hosted = new TreeMap<>();
+    TreeMap<Integer, SortedSet<Integer>> membersByGroup = new TreeMap<>();
     for (int group = 1; group <= ActiveReplicas.MIN_REPLICAS; group++) {
-      hosted.put(group, new TreeSet<>(List.of(1, 2, 3)));
+      membersByGroup.put(group, new TreeSet<>(List.of(1, 2, 3)));
     }
-    return new Topology(3, hosted, 1);
+    return new Topology(3, membersByGroup, 1);
   }
 
   static RaftOptions raft(SplittableRandom random) {
@@ -174,8 +174,8 @@ public final class Scenarios {
   }
 
   static LinkConditions links(SplittableRandom random, Profile profile) {
-    if (!profile.badLinks) {
-      return LinkConditions.CALM;
+    if (!profile.unreliableLinks) {
+      return LinkConditions.RELIABLE;
     }
     return new LinkConditions(
         50_000L << random.nextInt(6),
@@ -270,18 +270,19 @@ public final class Scenarios {
 
     private final Store store;
     final Set<Fault.Kind> faults;
-    private final boolean badLinks;
+    private final boolean unreliableLinks;
 
-    Profile(Store store, Set<Fault.Kind> faults, boolean badLinks) {
+    Profile(Store store, Set<Fault.Kind> faults, boolean unreliableLinks) {
       this.store = store;
       this.faults = faults;
-      this.badLinks = badLinks;
+      this.unreliableLinks = unreliableLinks;
     }
 
     /** Returns the fault kinds from {@code first} to {@code last}, except for the given ones. */
-    private static Set<Fault.Kind> kinds(Fault.Kind first, Fault.Kind last, Fault.Kind... without) {
+    private static Set<Fault.Kind> kinds(
+        Fault.Kind first, Fault.Kind last, Fault.Kind... excluded) {
       Set<Fault.Kind> kinds = EnumSet.range(first, last);
-      Stream.of(without).forEach(kinds::remove);
+      Stream.of(excluded).forEach(kinds::remove);
       return kinds;
     }
 

@@ -17,7 +17,7 @@ import java.util.function.Consumer;
 final class Shrinker {
   private static final int MAX_RUNS = 400;
 
-  private final String rule;
+  private final String violatedRule;
   private final Consumer<String> progress;
   private RunResult smallest;
   private int runs;
@@ -25,22 +25,22 @@ final class Shrinker {
   /** Creates a shrinker for a run that has a violation. */
   Shrinker(RunResult failed, Consumer<String> progress) {
     this.smallest = failed;
-    this.rule = Objects.requireNonNull(failed.violation()).rule();
+    this.violatedRule = Objects.requireNonNull(failed.violation()).rule();
     this.progress = progress;
   }
 
   RunResult shrink() {
     dropFaults();
-    tryOut(smallest.scenario().withLinks(LinkConditions.CALM));
+    keepIfStillFails(smallest.scenario().withLinks(LinkConditions.RELIABLE));
     dropOperations();
     dropFaults();
-    Scenario left = smallest.scenario();
+    Scenario remaining = smallest.scenario();
     progress.accept(
         "shrunk to %d faults, %d clients with %d operations, in %d runs"
             .formatted(
-                left.faults().size(),
-                left.workload().clients(),
-                left.workload().operations(),
+                remaining.faults().size(),
+                remaining.workload().clients(),
+                remaining.workload().operations(),
                 runs));
     return smallest;
   }
@@ -52,7 +52,7 @@ final class Shrinker {
       for (int from = 0; from < smallest.scenario().faults().size(); ) {
         List<Fault> fewer = new ArrayList<>(smallest.scenario().faults());
         fewer.subList(from, Math.min(from + chunk, fewer.size())).clear();
-        if (tryOut(smallest.scenario().withFaults(fewer))) {
+        if (keepIfStillFails(smallest.scenario().withFaults(fewer))) {
           dropped = true;
         } else {
           from += chunk;
@@ -69,23 +69,24 @@ final class Shrinker {
     while (smaller && runs < MAX_RUNS) {
       WorkloadPlan plan = smallest.scenario().workload();
       smaller =
-          (plan.operations() > 1 && tryOut(plan.resized(plan.clients(), plan.operations() / 2)))
+          (plan.operations() > 1
+                  && keepIfStillFails(plan.resized(plan.clients(), plan.operations() / 2)))
               || (plan.clients() > 1
-                  && tryOut(plan.resized(plan.clients() - 1, plan.operations())));
+                  && keepIfStillFails(plan.resized(plan.clients() - 1, plan.operations())));
     }
   }
 
-  private boolean tryOut(WorkloadPlan plan) {
-    return tryOut(smallest.scenario().withWorkload(plan));
+  private boolean keepIfStillFails(WorkloadPlan plan) {
+    return keepIfStillFails(smallest.scenario().withWorkload(plan));
   }
 
-  private boolean tryOut(Scenario scenario) {
+  private boolean keepIfStillFails(Scenario scenario) {
     if (runs >= MAX_RUNS) {
       return false;
     }
     runs++;
     RunResult result = Simulation.run(scenario);
-    if (result.violation() == null || !rule.equals(result.violation().rule())) {
+    if (result.violation() == null || !violatedRule.equals(result.violation().rule())) {
       return false;
     }
     smallest = result;

@@ -4,8 +4,8 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import dev.flotilla.simulation.Scenarios.Profile;
 import dev.flotilla.simulation.faults.Fault;
-import dev.flotilla.simulation.world.Mark;
-import dev.flotilla.simulation.world.Marks;
+import dev.flotilla.simulation.world.CoverageMark;
+import dev.flotilla.simulation.world.CoverageMarks;
 import dev.flotilla.text.Booleans;
 import java.io.PrintWriter;
 import java.util.EnumSet;
@@ -37,10 +37,10 @@ import picocli.CommandLine.Spec;
 public final class SimulateCommand implements Callable<Integer> {
   private static final double NANOS_PER_SECOND = 1e9;
   private static final double NANOS_PER_HOUR = 3.6e12;
-  private static final long PROGRESS_NANOS = 5_000_000_000L;
+  private static final long PROGRESS_INTERVAL_NANOS = 5_000_000_000L;
 
   /** The number of seeds that each CPU runs between two checks of the elapsed time. */
-  private static final int BATCH = 8;
+  private static final int SEEDS_PER_CPU = 8;
 
   @Spec private CommandSpec spec = CommandSpec.create();
 
@@ -89,8 +89,8 @@ public final class SimulateCommand implements Callable<Integer> {
       description = "Shows this help.")
   private boolean help;
 
-  private final Marks marks = new Marks();
-  private long done;
+  private final CoverageMarks marks = new CoverageMarks();
+  private long completedRuns;
   private long virtualNanos;
   private long operations;
   private long faults;
@@ -110,9 +110,9 @@ public final class SimulateCommand implements Callable<Integer> {
       root.setLevel(log ? Level.INFO : Level.OFF);
     }
     long started = System.nanoTime();
-    long printed = started;
+    long lastPrintNanos = started;
     long last = minutes > 0 ? Long.MAX_VALUE : from + seeds;
-    int batch = Runtime.getRuntime().availableProcessors() * BATCH;
+    int batch = Runtime.getRuntime().availableProcessors() * SEEDS_PER_CPU;
     for (long seed = from; seed < last; seed += batch) {
       List<RunResult> results =
           LongStream.range(seed, Math.min(last, seed + batch))
@@ -121,22 +121,22 @@ public final class SimulateCommand implements Callable<Integer> {
               .toList();
       for (RunResult result : results) {
         if (!result.passed()) {
-          report(result, out);
+          reportFailure(result, out);
           return CommandLine.ExitCode.SOFTWARE;
         }
-        count(result, out);
+        addToTotals(result, out);
       }
       long now = System.nanoTime();
-      if (now - printed > PROGRESS_NANOS) {
-        printed = now;
-        progress(out, now - started);
+      if (now - lastPrintNanos > PROGRESS_INTERVAL_NANOS) {
+        lastPrintNanos = now;
+        printProgress(out, now - started);
       }
       if (minutes > 0 && now - started > minutes * 60 * NANOS_PER_SECOND) {
         break;
       }
     }
-    progress(out, System.nanoTime() - started);
-    for (Mark mark : Mark.values()) {
+    printProgress(out, System.nanoTime() - started);
+    for (CoverageMark mark : CoverageMark.values()) {
       out.printf("  %-45s %,12d%n", mark, marks.count(mark));
     }
     out.flush();
@@ -144,14 +144,14 @@ public final class SimulateCommand implements Callable<Integer> {
   }
 
   private RunResult run(long seed) {
-    Scenario scenario = Scenarios.draw(seed, profile);
+    Scenario scenario = Scenarios.generate(seed, profile);
     return Simulation.run(
         scenario.withFaults(
             scenario.faults().stream().filter(fault -> !without.contains(fault.kind())).toList()));
   }
 
-  private void count(RunResult result, PrintWriter out) {
-    done++;
+  private void addToTotals(RunResult result, PrintWriter out) {
+    completedRuns++;
     marks.addAll(result.marks());
     virtualNanos += result.virtualNanos();
     operations += result.operations();
@@ -161,23 +161,23 @@ public final class SimulateCommand implements Callable<Integer> {
     }
   }
 
-  private void report(RunResult result, PrintWriter out) {
+  private void reportFailure(RunResult result, PrintWriter out) {
     out.printf("%nseed %d fails: %s%n", result.scenario().seed(), result.violation());
     out.flush();
     RunResult smallest = noShrink ? result : new Shrinker(result, out::println).shrink();
     new FailureReport(smallest, profile, without).print(out);
   }
 
-  private void progress(PrintWriter out, long nanos) {
+  private void printProgress(PrintWriter out, long nanos) {
     out.printf(
         "%,9d seeds %6.1f/s %8.2f virtual hours %,11d operations %,9d faults %3d of %d marks%n",
-        done,
-        done * NANOS_PER_SECOND / Math.max(1, nanos),
+        completedRuns,
+        completedRuns * NANOS_PER_SECOND / Math.max(1, nanos),
         virtualNanos / NANOS_PER_HOUR,
         operations,
         faults,
         marks.hits().size(),
-        Mark.values().length);
+        CoverageMark.values().length);
     out.flush();
   }
 }

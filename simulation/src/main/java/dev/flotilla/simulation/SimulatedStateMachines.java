@@ -22,7 +22,7 @@ import dev.flotilla.slot.SlotRange;
 import java.util.concurrent.Executor;
 
 /** Opens the production state machines of a simulation run on an in-memory storage engine. */
-final class SimulatedStateMachines implements World.MachineFactory {
+final class SimulatedStateMachines implements World.StateMachineFactory {
   private static final long HOUR_MILLIS = 3_600_000L;
 
   /**
@@ -50,7 +50,7 @@ final class SimulatedStateMachines implements World.MachineFactory {
 
   private final Scenario scenario;
   private final DeterministicRandom random;
-  private int openings;
+  private int openCount;
 
   SimulatedStateMachines(Scenario scenario) {
     this.scenario = scenario;
@@ -59,17 +59,18 @@ final class SimulatedStateMachines implements World.MachineFactory {
 
   @Override
   public StateMachine open(Host host, int group, String directory) {
-    if (scenario.store() == Scenario.Store.MVCC || host.world().isKeyspace(group)) {
+    if (scenario.store() == Scenario.Store.MVCC || host.world().isMvccGroup(group)) {
       return new MvccStateMachine(
           engine(host, directory, MvccStateMachine.SCANNED_PREFIX),
           group == Topology.META ? META_SETTINGS : mvccSettings(scenario.workload()));
     }
     KvEngine engine = engine(host, directory, KvStateMachine.SCANNED_PREFIX);
-    if (scenario.services().contains(Scenario.Service.KEY_COUNTS)
-        && DeterministicRandom.below(random.roll(82, openings++), 2) == 0) {
+    if (scenario.features().contains(Scenario.Feature.KEY_COUNTS)
+        && DeterministicRandom.below(random.longAt(82, openCount++), 2) == 0) {
       dropCounters(engine);
     }
-    return new KvStateMachine(engine, kvOptions(group), Integer.MAX_VALUE, journalChanges());
+    return new KvStateMachine(
+        engine, kvOptions(group), Integer.MAX_VALUE, invalidationLogCapacity());
   }
 
   /**
@@ -77,16 +78,16 @@ final class SimulatedStateMachines implements World.MachineFactory {
    * per-database key counters.
    */
   private static void dropCounters(KvEngine engine) {
-    ReplicatedState earlier =
+    ReplicatedState legacyState =
         new ReplicatedState(engine) {
           @Override
           protected byte[] groupRecord() {
             return new byte[0];
           }
         };
-    earlier.load();
-    if (earlier.keys() > 0) {
-      earlier.commit(earlier.applied());
+    legacyState.load();
+    if (legacyState.keys() > 0) {
+      legacyState.commit(legacyState.applied());
     }
   }
 
@@ -94,11 +95,11 @@ final class SimulatedStateMachines implements World.MachineFactory {
    * Returns how many changed keys a replica remembers for cache invalidation. Runs with caches use
    * a small number, so that a paused balancer can fall behind the start of the log.
    */
-  private int journalChanges() {
-    if (!scenario.services().contains(Scenario.Service.CACHES)) {
+  private int invalidationLogCapacity() {
+    if (!scenario.features().contains(Scenario.Feature.CACHES)) {
       return 1 << 16;
     }
-    return 8 << (2 * DeterministicRandom.below(random.roll(81, 0), 3));
+    return 8 << (2 * DeterministicRandom.below(random.longAt(81, 0), 3));
   }
 
   private KvEngine engine(Host host, String directory, int scannedPrefix) {
@@ -133,8 +134,8 @@ final class SimulatedStateMachines implements World.MachineFactory {
    */
   private long memtableBytes() {
     // Each flush writes the whole store, and large Redis commands write many B+tree pages.
-    long least = scenario.services().contains(Scenario.Service.LARGE_JOBS) ? 8 << 10 : 256;
-    return least << DeterministicRandom.below(random.roll(78, 0), 6);
+    long minBytes = scenario.features().contains(Scenario.Feature.LARGE_JOBS) ? 8 << 10 : 256;
+    return minBytes << DeterministicRandom.below(random.longAt(78, 0), 6);
   }
 
   /**
@@ -142,7 +143,7 @@ final class SimulatedStateMachines implements World.MachineFactory {
    * is rarely filled.
    */
   private int cacheBytes() {
-    return MIN_CACHE_BYTES << DeterministicRandom.below(random.roll(80, 0), 5);
+    return MIN_CACHE_BYTES << DeterministicRandom.below(random.longAt(80, 0), 5);
   }
 
   /**
@@ -150,7 +151,7 @@ final class SimulatedStateMachines implements World.MachineFactory {
    * In the latter case the state machine flushes only when it must.
    */
   private Executor flushExecutor() {
-    return DeterministicRandom.below(random.roll(79, 0), 2) == 0 ? Runnable::run : later -> {};
+    return DeterministicRandom.below(random.longAt(79, 0), 2) == 0 ? Runnable::run : task -> {};
   }
 
   private KvOptions kvOptions(int group) {
@@ -160,19 +161,19 @@ final class SimulatedStateMachines implements World.MachineFactory {
             .map(range -> new SlotRange(range.from(), range.to()))
             .toList(),
         kvSettings(),
-        this::level);
+        this::featureLevel);
   }
 
   /**
    * Returns the feature level, the cluster-wide version that enables new formats. Half of the seeds
    * use the newest level, at which groups enable background expiry.
    */
-  private int level() {
-    return DeterministicRandom.below(random.roll(83, 0), 2) == 0 ? Levels.NEWEST : Levels.V0_5;
+  private int featureLevel() {
+    return DeterministicRandom.below(random.longAt(83, 0), 2) == 0 ? Levels.NEWEST : Levels.V0_5;
   }
 
   KvSettings kvSettings() {
-    boolean redis = scenario.services().contains(Scenario.Service.REDIS);
+    boolean redis = scenario.features().contains(Scenario.Feature.REDIS);
     return new KvSettings(
         256,
         redis ? RedisWorkload.MAX_VALUE_BYTES : 4 << 10,

@@ -3,7 +3,7 @@ package dev.flotilla.simulation;
 import dev.flotilla.simulation.backup.SimulatedBackups;
 import dev.flotilla.simulation.check.CommandChecker;
 import dev.flotilla.simulation.check.InvariantChecker;
-import dev.flotilla.simulation.check.MetaChecker;
+import dev.flotilla.simulation.check.MetadataChecker;
 import dev.flotilla.simulation.control.SimulatedControlPlane;
 import dev.flotilla.simulation.control.SimulatedPlacement;
 import dev.flotilla.simulation.faults.ControlFaults;
@@ -15,8 +15,8 @@ import dev.flotilla.simulation.workload.KvWorkload;
 import dev.flotilla.simulation.workload.MvccWorkload;
 import dev.flotilla.simulation.workload.TxnWorkload;
 import dev.flotilla.simulation.workload.Workload;
+import dev.flotilla.simulation.world.CoverageMark;
 import dev.flotilla.simulation.world.Host;
-import dev.flotilla.simulation.world.Mark;
 import dev.flotilla.simulation.world.Timeline;
 import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
@@ -54,12 +54,12 @@ public final class Simulation {
    * The extra time for the final read of all keys in a multi-site cluster, because the keys are
    * read sequentially.
    */
-  private static final long DISTANT_READS_NANOS = 8_000 * NANOS_PER_MILLI;
+  private static final long CROSS_SITE_READ_NANOS = 8_000 * NANOS_PER_MILLI;
 
   /**
    * The time limit for replicas to reach the same log index, while expiring keys still add entries.
    */
-  private static final long LAST_ENTRIES_NANOS = 5_000 * NANOS_PER_MILLI;
+  private static final long FINAL_CATCH_UP_NANOS = 5_000 * NANOS_PER_MILLI;
 
   private static final long POLL_NANOS = 50 * NANOS_PER_MILLI;
   private static final long LEADERLESS_NANOS = 3_000 * NANOS_PER_MILLI;
@@ -69,7 +69,7 @@ public final class Simulation {
 
   private final Scenario scenario;
   private final World world;
-  private final MetaChecker meta;
+  private final MetadataChecker metaChecker;
   private final ConvergenceCheck convergence;
   private final Workload workload;
   private final Nemesis nemesis;
@@ -85,66 +85,68 @@ public final class Simulation {
             scenario.cluster(),
             machines,
             observed -> new InvariantChecker(observed, this::checker, this::isRemoved));
-    this.meta = new MetaChecker(world.marks());
-    boolean backedUp = scenario.services().contains(Scenario.Service.BACKUPS);
+    this.metaChecker = new MetadataChecker(world.marks());
+    boolean hasBackups = scenario.features().contains(Scenario.Feature.BACKUPS);
     this.workload =
         switch (scenario.store()) {
-          case KV -> new KvWorkload(world, scenario.workload(), meta);
+          case KV -> new KvWorkload(world, scenario.workload(), metaChecker);
           case MVCC -> new MvccWorkload(world, scenario.workload(), List.copyOf(world.groups()));
-          case BOTH -> new ElasticWorkload(world, scenario.workload(), meta, !backedUp);
+          case BOTH -> new ElasticWorkload(world, scenario.workload(), metaChecker, !hasBackups);
         };
-    if (scenario.services().contains(Scenario.Service.CACHES)) {
+    if (scenario.features().contains(Scenario.Feature.CACHES)) {
       world.openCaches();
       workload.addCacheReaders();
     }
     ControlFaults controlFaults = null;
     if (workload instanceof ElasticWorkload elastic) {
-      if (scenario.services().contains(Scenario.Service.BATCHES)) {
+      if (scenario.features().contains(Scenario.Feature.BATCHES)) {
         elastic.sendBatches();
       }
       SimulatedPlacement placement =
-          scenario.services().contains(Scenario.Service.PLANNER)
-              ? new SimulatedPlacement(world, meta, scenario.links())
+          scenario.features().contains(Scenario.Feature.PLANNER)
+              ? new SimulatedPlacement(world, metaChecker, scenario.links())
               : null;
-      if (placement != null && SiteScenarios.hasOnlyDistance(scenario)) {
-        placement.checkThatDistanceIsHarmless();
+      if (placement != null && SiteScenarios.isFaultFreeMultiSite(scenario)) {
+        placement.addLatencyToleranceCheck();
       }
       this.control =
-          new SimulatedControlPlane(world, meta, machines.kvSettings().toProto(), placement);
-      if (scenario.services().contains(Scenario.Service.QUOTAS)) {
+          new SimulatedControlPlane(world, metaChecker, machines.kvSettings().toProto(), placement);
+      if (scenario.features().contains(Scenario.Feature.QUOTAS)) {
         elastic.addQuotas(scenario.workload(), control.operator()::changeQuota);
       }
       TxnWorkload transactions = null;
       TxnFaults txnFaults = null;
-      if (scenario.services().contains(Scenario.Service.TRANSACTIONS)) {
+      if (scenario.features().contains(Scenario.Feature.TRANSACTIONS)) {
         transactions = elastic.addTransactions(scenario.workload());
       }
       RedisWorkload redis =
-          scenario.services().contains(Scenario.Service.REDIS)
+          scenario.features().contains(Scenario.Feature.REDIS)
               ? elastic.addRedis(
                   scenario.workload(),
-                  scenario.services().contains(Scenario.Service.LISTENERS),
-                  scenario.services().contains(Scenario.Service.KEY_COUNTS))
+                  scenario.features().contains(Scenario.Feature.LISTENERS),
+                  scenario.features().contains(Scenario.Feature.KEY_COUNTS))
               : null;
-      if (redis != null && scenario.services().contains(Scenario.Service.ORDINARY_READS)) {
-        redis.readOrdinarily();
+      if (redis != null && scenario.features().contains(Scenario.Feature.UNCACHED_READS)) {
+        redis.bypassCache();
       }
-      if (scenario.services().contains(Scenario.Service.LARGE_JOBS)) {
-        elastic.addLargeJobs(scenario.services().contains(Scenario.Service.HOT_KEYS));
+      if (scenario.features().contains(Scenario.Feature.LARGE_JOBS)) {
+        elastic.addLargeJobs(scenario.features().contains(Scenario.Feature.HOT_KEYS));
       }
-      if (scenario.services().contains(Scenario.Service.FIELD_EXPIRY)) {
+      if (scenario.features().contains(Scenario.Feature.FIELD_EXPIRY)) {
         elastic.addFieldExpiry();
       }
-      if (scenario.services().contains(Scenario.Service.REDIS_BURSTS)) {
+      if (scenario.features().contains(Scenario.Feature.REDIS_BURSTS)) {
         elastic.addRedisBursts();
       }
       if (transactions != null || redis != null) {
         txnFaults = new TxnFaults(world, control);
         world.setFilter(txnFaults);
-        control.hurryMoves();
+        control.speedUpMoves();
       }
       this.backups =
-          backedUp ? new SimulatedBackups(world, control, meta, transactions, redis) : null;
+          hasBackups
+              ? new SimulatedBackups(world, control, metaChecker, transactions, redis)
+              : null;
       controlFaults = new ControlFaults(world, control, elastic::saturate, backups, txnFaults);
     } else {
       this.control = null;
@@ -155,12 +157,12 @@ public final class Simulation {
   }
 
   private boolean isRemoved(int group) {
-    return meta.isRemoved(group);
+    return metaChecker.isRemoved(group);
   }
 
   private CommandChecker checker(int group) {
     CommandChecker checker = workload.checker(group);
-    return backups == null ? checker : backups.recording(group, checker);
+    return backups == null ? checker : backups.withRecording(group, checker);
   }
 
   public static RunResult run(Scenario scenario) {
@@ -168,7 +170,7 @@ public final class Simulation {
   }
 
   public static RunResult run(long seed, Scenarios.Profile profile) {
-    return run(Scenarios.draw(seed, profile));
+    return run(Scenarios.generate(seed, profile));
   }
 
   private RunResult run() {
@@ -186,7 +188,7 @@ public final class Simulation {
         world.trace().hash(),
         world.timeline().nowNanos(),
         operations,
-        nemesis.injected(),
+        nemesis.injectedCount(),
         world.marks(),
         world.trace().lastEvents());
   }
@@ -197,7 +199,7 @@ public final class Simulation {
     world.hosts().forEach(Host::start);
     time.at(CLIENTS_START_NANOS, workload::start);
     nemesis.schedule(scenario.faults());
-    watchForLeaderlessness(0);
+    pollForLeaderlessGroups(0);
     long chaosNanos = scenario.chaosMillis() * NANOS_PER_MILLI;
     if (backups != null) {
       time.at(CLIENTS_START_NANOS, backups.chain()::start);
@@ -212,17 +214,17 @@ public final class Simulation {
 
   private void recover() {
     Timeline time = world.timeline();
-    nemesis.healEverything();
+    nemesis.healAll();
     long healed = time.nowNanos();
     runUntil(healed + LOAD_AFTER_FAULTS_NANOS);
     workload.stop();
     if (backups != null) {
       backups.chain().stop();
     }
-    while (world.violation() == null && !convergence.missing().isEmpty()) {
+    while (world.violation() == null && !convergence.unmetConditions().isEmpty()) {
       if (time.nowNanos() > healed + (control == null ? RECOVERY_NANOS : RESHARDING_NANOS)) {
         throw new Violation(
-            "everything recovers in time", String.join("; ", convergence.missing()));
+            "everything recovers in time", String.join("; ", convergence.unmetConditions()));
       }
       runUntil(time.nowNanos() + POLL_NANOS);
     }
@@ -230,28 +232,28 @@ public final class Simulation {
       backups.check(this::runUntil);
     }
     workload.beginFinalRead();
-    long terms = convergence.terms();
+    long terms = convergence.termSum();
     runUntil(time.nowNanos() + STABLE_TERMS_NANOS);
     if (world.topology().hasSites() && !workload.isFinalReadComplete()) {
-      runUntil(time.nowNanos() + DISTANT_READS_NANOS);
+      runUntil(time.nowNanos() + CROSS_SITE_READ_NANOS);
     }
     if (world.violation() == null) {
       if (!workload.isFinalReadComplete()) {
         throw new Violation(
             "everything can be read after recovery",
-            workload.finalReadProgress() + "; " + String.join("; ", convergence.missing()));
+            workload.finalReadProgress() + "; " + String.join("; ", convergence.unmetConditions()));
       }
-      if (convergence.terms() != terms) {
+      if (convergence.termSum() != terms) {
         throw new Violation(
-            "terms come to rest", "the sum went from " + terms + " to " + convergence.terms());
+            "terms come to rest", "the sum went from " + terms + " to " + convergence.termSum());
       }
-      long until = time.nowNanos() + LAST_ENTRIES_NANOS;
+      long until = time.nowNanos() + FINAL_CATCH_UP_NANOS;
       while (!convergence.hasEqualPositions() && time.nowNanos() < until) {
         runUntil(time.nowNanos() + POLL_NANOS / 10);
       }
       convergence.checkEqualStates();
       if (control != null) {
-        control.checkAtRest();
+        control.checkAfterConvergence();
       }
     }
   }
@@ -266,10 +268,12 @@ public final class Simulation {
     }
   }
 
-  private void watchForLeaderlessness(long sinceNanos) {
+  private void pollForLeaderlessGroups(long sinceNanos) {
     long now = world.timeline().nowNanos();
     long since = convergence.allGroupsHaveLeaders() ? now : sinceNanos;
-    world.marks().hitIf(now - since > LEADERLESS_NANOS, Mark.GROUP_WITHOUT_LEADER_FOR_SECONDS);
-    world.timeline().after(LEADERLESS_NANOS / 6, () -> watchForLeaderlessness(since));
+    world
+        .marks()
+        .hitIf(now - since > LEADERLESS_NANOS, CoverageMark.GROUP_WITHOUT_LEADER_FOR_SECONDS);
+    world.timeline().after(LEADERLESS_NANOS / 6, () -> pollForLeaderlessGroups(since));
   }
 }

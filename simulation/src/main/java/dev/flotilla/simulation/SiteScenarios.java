@@ -46,23 +46,23 @@ public final class SiteScenarios {
    * Generates a scenario. Every fourth seed has no faults other than adding or removing a group.
    * Independently, every third seed uses Redis commands, and every fifth enables read caches.
    */
-  static Scenario draw(long seed, Scenarios.Profile profile) {
+  static Scenario generate(long seed, Scenarios.Profile profile) {
     SplittableRandom random = new SplittableRandom(seed);
     Topology topology = topology(random.split());
     int chaosMillis = FIRST_FAULT_MILLIS + 5_000 + random.nextInt(12_000);
     List<Fault> faults =
         new FaultPlanner(random.split(), topology, FIRST_FAULT_MILLIS, chaosMillis)
-            .drawForSites(profile.faults);
+            .generateForSites(profile.faults);
     if (Math.floorMod(seed, 4) == 0) {
-      faults.removeIf(fault -> !isOrder(fault));
+      faults.removeIf(fault -> !isGroupChange(fault));
     }
     Scenario scenario =
         of(seed, topology, faults, chaosMillis)
             .with(
                 Math.floorMod(seed, 3) == 0
-                    ? Scenario.Service.REDIS
-                    : Scenario.Service.TRANSACTIONS);
-    return Math.floorMod(seed, 5) == 0 ? scenario.with(Scenario.Service.CACHES) : scenario;
+                    ? Scenario.Feature.REDIS
+                    : Scenario.Feature.TRANSACTIONS);
+    return Math.floorMod(seed, 5) == 0 ? scenario.with(Scenario.Feature.CACHES) : scenario;
   }
 
   /**
@@ -70,46 +70,46 @@ public final class SiteScenarios {
    * clients.
    */
   public static Scenario of(long seed, Topology topology, List<Fault> faults, int chaosMillis) {
-    ClusterPlan drawn = ElasticScenarios.cluster(topology, new SplittableRandom(~seed));
+    ClusterPlan base = ElasticScenarios.cluster(topology, new SplittableRandom(~seed));
     // The other profiles' timeout for a stalled snapshot transfer would be only two round trips
     // between sites.
     SnapshotExchange.Options snapshots =
         new SnapshotExchange.Options(
-            drawn.snapshots().chunkBytes(),
-            drawn.snapshots().windowChunks(),
+            base.snapshots().chunkBytes(),
+            base.snapshots().windowChunks(),
             0,
             SnapshotExchange.Options.DEFAULT.stallNanos());
     ClusterPlan cluster =
         new ClusterPlan(
             topology,
             RaftOptions.DEFAULT,
-            drawn.wal(),
-            drawn.limits(),
+            base.wal(),
+            base.limits(),
             snapshots,
-            drawn.driftPerMillion(),
-            drawn.maxWakeDelayNanos(),
-            drawn.restartMillis());
+            base.driftPerMillion(),
+            base.maxWakeDelayNanos(),
+            base.restartMillis());
     return new Scenario(
         seed,
         Scenario.Store.BOTH,
         cluster,
-        LinkConditions.CALM,
+        LinkConditions.RELIABLE,
         WORKLOAD,
         faults,
         chaosMillis,
-        EnumSet.of(Scenario.Service.PLANNER));
+        EnumSet.of(Scenario.Feature.PLANNER));
   }
 
   /**
    * Returns whether the scenario has sites and no faults other than adding or removing groups,
    * which migrates slots.
    */
-  static boolean hasOnlyDistance(Scenario scenario) {
+  static boolean isFaultFreeMultiSite(Scenario scenario) {
     return scenario.cluster().topology().hasSites()
-        && scenario.faults().stream().allMatch(SiteScenarios::isOrder);
+        && scenario.faults().stream().allMatch(SiteScenarios::isGroupChange);
   }
 
-  private static boolean isOrder(Fault fault) {
+  private static boolean isGroupChange(Fault fault) {
     return fault.kind() == Fault.Kind.ADD_GROUP || fault.kind() == Fault.Kind.REMOVE_GROUP;
   }
 
@@ -120,35 +120,35 @@ public final class SiteScenarios {
   private static Topology topology(SplittableRandom random) {
     int sites = new int[] {2, 3, 3, 3, 3, 4}[random.nextInt(6)];
     int size = sites == 2 ? 4 : random.nextInt(4) == 0 ? 5 : 3;
-    int least = Math.max(sites, size);
-    int firstNodes = least + random.nextInt(7 - least);
-    boolean keepsRule = random.nextInt(3) > 0;
+    int minNodes = Math.max(sites, size);
+    int initialNodes = minNodes + random.nextInt(7 - minNodes);
+    boolean avoidsSiteMajority = random.nextInt(3) > 0;
     SortedMap<Integer, SortedSet<Integer>> groups = new TreeMap<>();
     for (int group : List.of(Topology.META, 1, 2)) {
       SortedSet<Integer> members = new TreeSet<>();
       while (members.size() < size) {
-        int node = 1 + random.nextInt(firstNodes);
+        int node = 1 + random.nextInt(initialNodes);
         long inSite = members.stream().filter(other -> (other - node) % sites == 0).count();
-        if (!keepsRule || inSite < size / 2) {
+        if (!avoidsSiteMajority || inSite < size / 2) {
           members.add(node);
         }
       }
       groups.put(group, members);
     }
-    return inSites(sites, firstNodes, groups, random, random.nextBoolean());
+    return multiSiteTopology(sites, initialNodes, groups, random, random.nextBoolean());
   }
 
   /**
    * Returns a multi-site topology in which each site has one spare machine per initial node.
    *
-   * @param farthest whether every link has the maximum round-trip time
+   * @param maxLatency whether every link has the maximum round-trip time
    */
-  public static Topology inSites(
+  public static Topology multiSiteTopology(
       int sites,
-      int firstNodes,
+      int initialNodes,
       SortedMap<Integer, SortedSet<Integer>> groups,
       SplittableRandom random,
-      boolean farthest) {
+      boolean maxLatency) {
     List<SiteLink> links = new ArrayList<>();
     for (int one = 1; one <= sites; one++) {
       for (int other = one + 1; other <= sites; other++) {
@@ -156,13 +156,13 @@ public final class SiteScenarios {
             new SiteLink(
                 one,
                 other,
-                farthest
+                maxLatency
                     ? MAX_ROUND_TRIP_MILLIS
                     : random.nextInt(MIN_ROUND_TRIP_MILLIS, MAX_ROUND_TRIP_MILLIS + 1),
                 MIN_KILOBITS_PER_SECOND << random.nextInt(7)));
       }
     }
-    int nodes = firstNodes + sites * Math.ceilDiv(firstNodes, sites);
-    return new Topology(nodes, groups, BALANCERS, sites, firstNodes, links);
+    int nodes = initialNodes + sites * Math.ceilDiv(initialNodes, sites);
+    return new Topology(nodes, groups, BALANCERS, sites, initialNodes, links);
   }
 }

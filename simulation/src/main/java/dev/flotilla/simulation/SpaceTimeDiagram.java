@@ -15,7 +15,7 @@ import java.util.TreeSet;
  * or balancer) has a column, and global events such as faults are on the left.
  */
 final class SpaceTimeDiagram {
-  private static final int WIDTH = 22;
+  private static final int COLUMN_WIDTH = 22;
 
   /** Frequent events that would clutter the diagram. */
   private static final Set<String> OMITTED = new TreeSet<>(List.of("loop", "applier", "snapshots"));
@@ -35,9 +35,9 @@ final class SpaceTimeDiagram {
   }
 
   void print(PrintWriter out, int maxRows) {
-    StringBuilder head = new StringBuilder(String.format(Locale.ROOT, "%12s  ", "ms"));
-    endpoints.forEach(id -> head.append(column(Trace.name(id))));
-    out.println(head);
+    StringBuilder header = new StringBuilder(String.format(Locale.ROOT, "%12s  ", "ms"));
+    endpoints.forEach(id -> header.append(column(Trace.name(id))));
+    out.println(header);
     List<String> rows = rows();
     rows.subList(Math.max(0, rows.size() - maxRows), rows.size()).forEach(out::println);
   }
@@ -46,11 +46,11 @@ final class SpaceTimeDiagram {
     List<String> rows = new ArrayList<>();
     Map<String, String> states = new HashMap<>();
     for (Trace.Event event : events) {
-      if (OMITTED.contains(event.what())) {
+      if (OMITTED.contains(event.label())) {
         continue;
       }
       String text = text(event);
-      if (event.what().equals("state")) {
+      if (event.label().equals("state")) {
         // Prints a state only when it has changed.
         String before = states.put(event.endpoint() + "/" + event.c(), text);
         if (text.equals(before)) {
@@ -61,38 +61,40 @@ final class SpaceTimeDiagram {
       if (event.endpoint() == 0) {
         rows.add(time + "=== " + text);
       } else {
-        rows.add(time + " ".repeat(WIDTH * endpoints.indexOf(event.endpoint())) + column(text));
+        rows.add(
+            time + " ".repeat(COLUMN_WIDTH * endpoints.indexOf(event.endpoint())) + column(text));
       }
     }
     return rows;
   }
 
   private static String text(Trace.Event event) {
-    return switch (event.what()) {
+    return switch (event.label()) {
       case "state" -> "g%d term %d commit %d".formatted(event.c(), event.a(), event.b());
       case "OFFER", "CHUNK", "PROGRESS" ->
-          "%s > n%d g%d".formatted(event.what().toLowerCase(Locale.ROOT), event.a(), event.b());
+          "%s > n%d g%d".formatted(event.label().toLowerCase(Locale.ROOT), event.a(), event.b());
       default ->
-          event.endpoint() != 0 && event.what().equals(event.what().toUpperCase(Locale.ROOT))
-              ? "%s > n%d t%d g%d".formatted(brief(event.what()), event.a(), event.b(), event.c())
-              : "%s %d %d %d".formatted(event.what(), event.a(), event.b(), event.c());
+          event.endpoint() != 0 && event.label().equals(event.label().toUpperCase(Locale.ROOT))
+              ? "%s > n%d t%d g%d"
+                  .formatted(abbreviate(event.label()), event.a(), event.b(), event.c())
+              : "%s %d %d %d".formatted(event.label(), event.a(), event.b(), event.c());
     };
   }
 
   /** Abbreviates a message type: APPEND_ENTRIES becomes AppEnt. */
-  private static String brief(String body) {
-    StringBuilder brief = new StringBuilder();
-    for (String word : body.toLowerCase(Locale.ROOT).split("_")) {
-      brief
+  private static String abbreviate(String messageType) {
+    StringBuilder abbreviation = new StringBuilder();
+    for (String word : messageType.toLowerCase(Locale.ROOT).split("_")) {
+      abbreviation
           .append(Character.toUpperCase(word.charAt(0)))
           .append(word, 1, Math.min(3, word.length()));
     }
-    return brief.toString();
+    return abbreviation.toString();
   }
 
   private static String column(String text) {
-    return text.length() >= WIDTH
-        ? text.substring(0, WIDTH - 1) + " "
-        : text + " ".repeat(WIDTH - text.length());
+    return text.length() >= COLUMN_WIDTH
+        ? text.substring(0, COLUMN_WIDTH - 1) + " "
+        : text + " ".repeat(COLUMN_WIDTH - text.length());
   }
 }

@@ -25,9 +25,9 @@ public final class TxnScenarios {
   /**
    * Generates a scenario. One seed in four also has backups, and one in four has batched writes.
    */
-  static Scenario draw(long seed, Scenario.Service clients) {
+  static Scenario generate(long seed, Scenario.Feature clients) {
     Scenario base =
-        Scenarios.draw(
+        Scenarios.generate(
             seed,
             switch (Math.floorMod(seed, 4)) {
               case 0 -> Scenarios.Profile.BACKUP;
@@ -42,7 +42,7 @@ public final class TxnScenarios {
                 base.cluster().topology(),
                 Scenarios.FIRST_FAULT_MILLIS,
                 base.chaosMillis())
-            .drawForTransactions());
+            .generateForTransactions());
     faults.sort(Comparator.comparingInt(Fault::atMillis));
     WorkloadPlan workload =
         new WorkloadPlan(
@@ -74,13 +74,13 @@ public final class TxnScenarios {
               50 << random.nextInt(7),
               0,
               1,
-              step.amount(random.nextBoolean())));
+              step.encode(random.nextBoolean())));
     }
     faults.sort(Comparator.comparingInt(Fault::atMillis));
-    Scenario large = base.withFaults(faults).with(Scenario.Service.LARGE_JOBS);
+    Scenario large = base.withFaults(faults).with(Scenario.Feature.LARGE_JOBS);
     return switch (random.nextInt(4)) {
-      case 0 -> CacheScenarios.cached(large);
-      case 1 -> large.with(Scenario.Service.QUOTAS);
+      case 0 -> CacheScenarios.withCaches(large);
+      case 1 -> large.with(Scenario.Feature.QUOTAS);
       default -> large;
     };
   }
@@ -92,7 +92,7 @@ public final class TxnScenarios {
    * @param largeReserve whether the nodes reserve so much disk space that a disk never fills up
    *     completely after its free space drops below the reserve
    */
-  public static Scenario with(Scenario.Service clients, Scenario base, boolean largeReserve) {
+  public static Scenario with(Scenario.Feature clients, Scenario base, boolean largeReserve) {
     ClusterPlan plan = base.cluster();
     NodeOptions.Limits limits = plan.limits();
     return base.with(clients)

@@ -59,8 +59,8 @@
  * <h2>Extending the simulator</h2>
  *
  * To add a fault, change {@code Fault.Kind}, {@code FaultPlanner} (when it occurs) and {@code
- * Nemesis} (how it is injected). A {@code Mark} names a situation that some run of the full build
- * must reach. Take random numbers from {@code DeterministicRandom} only. The run that a seed
+ * Nemesis} (how it is injected). A {@code CoverageMark} names a situation that some run of the full
+ * build must reach. Take random numbers from {@code DeterministicRandom} only. The run that a seed
  * produces changes with the code, so regression tests must not depend on particular seeds.
  */
 @NullMarked

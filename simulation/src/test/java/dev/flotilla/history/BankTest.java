@@ -2,7 +2,7 @@ package dev.flotilla.history;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.history.RecordedTransaction.Ending;
+import dev.flotilla.history.RecordedTransaction.TxnOutcome;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
@@ -24,9 +24,9 @@ class BankTest {
 
   @Test
   void theEndShowsATransferThatWasLostOrAppliedTwice() {
-    bank.transferred("ann", "bob", 3, Ending.COMMITTED);
-    bank.transferred("ann", "bob", 1, Ending.UNKNOWN);
-    bank.transferred("bob", "ann", 5, Ending.REFUSED);
+    bank.recordTransfer("ann", "bob", 3, TxnOutcome.COMMITTED);
+    bank.recordTransfer("ann", "bob", 1, TxnOutcome.UNKNOWN);
+    bank.recordTransfer("bob", "ann", 5, TxnOutcome.REFUSED);
     assertThat(bank.auditAtEnd(balances(7, 13))).isEmpty();
     assertThat(bank.auditAtEnd(balances(6, 14))).isEmpty();
     assertThat(bank.auditAtEnd(balances(10, 10))).hasSize(2);

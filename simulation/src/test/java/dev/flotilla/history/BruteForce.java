@@ -41,7 +41,7 @@ final class BruteForce {
     List<RecordedOperation> relevant =
         operations.stream()
             .filter(operation -> !(operation.completion() instanceof Completion.Refused))
-            .filter(operation -> !(operation.isOpen() && operation.action().isRead()))
+            .filter(operation -> !(operation.isIndeterminate() && operation.action().isRead()))
             .toList();
     return new BruteForce(relevant).search(null, 0, 0);
   }
@@ -49,7 +49,7 @@ final class BruteForce {
   private boolean search(@Nullable String value, long revision, long counter) {
     boolean complete = true;
     for (int i = 0; i < placed.length; i++) {
-      complete &= placed[i] || operations.get(i).isOpen();
+      complete &= placed[i] || operations.get(i).isIndeterminate();
     }
     if (complete) {
       return true;

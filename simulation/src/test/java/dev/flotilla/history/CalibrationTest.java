@@ -51,7 +51,7 @@ class CalibrationTest {
   }
 
   private static Answer counted(long revision, boolean existed, long sum) {
-    return new Answer.Counted(revision, existed, sum);
+    return new Answer.Incremented(revision, existed, sum);
   }
 
   private static Action append(String element) {
@@ -72,7 +72,7 @@ class CalibrationTest {
                 .ok(0, 10, count(5), counted(1, false, 5))
                 .open(11, count(-2))
                 .ok(20, 30, count(1), counted(3, true, 4))
-                .ok(40, 50, count(-5), new Answer.TooLow(3, 4))
+                .ok(40, 50, count(-5), new Answer.BelowMinimum(3, 4))
                 .ok(60, 70, get(), found("4", 3))),
         row("a key nobody wrote is absent", HistoryBuilder.nothing().ok(0, 10, get(), absent())),
         row(
@@ -218,7 +218,7 @@ class CalibrationTest {
             HistoryBuilder.nothing().ok(0, 10, count(-1), counted(1, false, -1))),
         row(
             "an increment is refused although it fits",
-            HistoryBuilder.nothing().ok(0, 10, count(1), new Answer.TooLow(0, 0))),
+            HistoryBuilder.nothing().ok(0, 10, count(1), new Answer.BelowMinimum(0, 0))),
         row("an acknowledged write is lost", put1().ok(20, 30, get(), absent())),
         row("a value nobody wrote", put1().ok(20, 30, get(), found("z", 1))),
         row(

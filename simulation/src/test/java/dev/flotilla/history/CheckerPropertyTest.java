@@ -55,13 +55,14 @@ class CheckerPropertyTest {
       List<RecordedOperation> whole = histories.mutated(histories.legal(3, 7, 20));
       if (checker.check(new History(whole)) instanceof Verdict.Violation violation) {
         explained++;
-        List<Integer> kept = violation.because().stream().map(RecordedOperation::id).toList();
+        List<Integer> kept = violation.conflicting().stream().map(RecordedOperation::id).toList();
         List<RecordedOperation> forgotten =
             whole.stream()
-                .map(operation -> kept.contains(operation.id()) ? operation : operation.opened())
+                .map(operation ->
+                    kept.contains(operation.id()) ? operation : operation.asIndeterminate())
                 .toList();
         assertThat(BruteForce.isLegal(forgotten)).as(violation.explanation()).isFalse();
-        assertThat(violation.because()).contains(violation.culprit());
+        assertThat(violation.conflicting()).contains(violation.culprit());
       }
     }
     assertThat(explained).isGreaterThan(500);

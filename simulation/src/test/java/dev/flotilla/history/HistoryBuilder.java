@@ -74,7 +74,7 @@ final class HistoryBuilder {
   }
 
   HistoryBuilder open(long call, Action action) {
-    return add(call, RecordedOperation.NEVER, action, Completion.OPEN);
+    return add(call, RecordedOperation.NEVER, action, Completion.INDETERMINATE);
   }
 
   HistoryBuilder refused(long call, long end, Action action) {

@@ -32,7 +32,7 @@ class LinearizabilityCheckerTest {
             Verdict.Violation.class,
             violation -> {
               assertThat(violation.culprit().id()).isEqualTo(101);
-              assertThat(violation.because()).hasSize(2);
+              assertThat(violation.conflicting()).hasSize(2);
               assertThat(violation.explanation())
                   .contains("no order explains the answer")
                   .contains("get -> found v49 @49")
@@ -46,7 +46,13 @@ class LinearizabilityCheckerTest {
     for (int i = 1; i <= 24; i++) {
       operations.add(
           new RecordedOperation(
-              i, i, key, new Action.Append("x" + i), 0, RecordedOperation.NEVER, Completion.OPEN));
+              i,
+              i,
+              key,
+              new Action.Append("x" + i),
+              0,
+              RecordedOperation.NEVER,
+              Completion.INDETERMINATE));
     }
     Answer impossible =
         HistoryBuilder.listed("x1", "x2", "x3", "x4", "x5", "x6", "x7", "x8", "nobody's");

@@ -22,7 +22,7 @@ class LongHistoryTest {
             List.of(new Read("k3", List.of())),
             2_000_000,
             2_000_001,
-            RecordedTransaction.Ending.COMMITTED));
+            RecordedTransaction.TxnOutcome.COMMITTED));
     Report report = SerializabilityChecker.check(history);
     assertThat(report.effective()).isGreaterThan(80_000);
     assertThat(report.anomalies().getLast().kind()).isEqualTo(Kind.CYCLE);

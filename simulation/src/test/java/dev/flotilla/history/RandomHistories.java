@@ -101,7 +101,7 @@ final class RandomHistories {
               action,
               plan.call(),
               plan.open() ? RecordedOperation.NEVER : plan.end(),
-              plan.open() ? Completion.OPEN : new Completion.Ok(answer)));
+              plan.open() ? Completion.INDETERMINATE : new Completion.Ok(answer)));
     }
     return told;
   }
@@ -163,7 +163,8 @@ final class RandomHistories {
               random.nextBoolean()
                   ? new Answer.Written(failed.revision() + 1, failed.revision() != 0)
                   : new Answer.ConditionFailed(failed.revision() == 0 ? 1 : 0);
-          case Answer.Done _, Answer.Listed _, Answer.Counted _, Answer.TooLow _ -> answer;
+          case Answer.Done _, Answer.Listed _, Answer.Incremented _, Answer.BelowMinimum _ ->
+              answer;
         };
     mutated.set(
         at,

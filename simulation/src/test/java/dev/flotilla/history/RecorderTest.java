@@ -34,9 +34,9 @@ class RecorderTest {
   void aWorkerIsSomebodyElseAfterAnOpenOperation() {
     Recorder.Worker worker = recorder.worker();
     Recorder.Worker other = recorder.worker();
-    worker.begin("k", put("a")).open();
+    worker.begin("k", put("a")).indeterminate();
     worker.begin("k", put("b")).ok(created(1));
-    other.begin("k", put("c")).open();
+    other.begin("k", put("c")).indeterminate();
     assertThat(operations("k")).extracting(RecordedOperation::process).containsExactly(1, 3, 2);
     assertThat(worker.process()).isEqualTo(3);
   }
@@ -44,17 +44,17 @@ class RecorderTest {
   @Test
   void aRetriedCommandIsOneOperationAndItsRefusalNoLongerMeansThatItDidNotHappen() {
     Recorder.Pending retried = recorder.worker().begin("k", put("a"));
-    retried.attemptInDoubt();
+    retried.markInDoubt();
     retried.refused();
     assertThat(operations("k"))
         .extracting(RecordedOperation::completion)
-        .containsExactly(Completion.OPEN);
+        .containsExactly(Completion.INDETERMINATE);
   }
 
   @Test
   void refusedCommandsAndOpenReadsLeaveNoTrace() {
     recorder.worker().begin("k", put("a")).refused();
-    recorder.worker().begin("k", get()).open();
+    recorder.worker().begin("k", get()).indeterminate();
     recorder.worker().begin("k", get());
     assertThat(operations("k")).isEmpty();
   }
@@ -64,7 +64,7 @@ class RecorderTest {
     recorder.worker().begin("k", put("a"));
     assertThat(operations("k"))
         .extracting(RecordedOperation::completion)
-        .containsExactly(Completion.OPEN);
+        .containsExactly(Completion.INDETERMINATE);
   }
 
   @Test
@@ -96,7 +96,7 @@ class RecorderTest {
     Recorder.Pending pending = worker.begin("k", get());
     assertThatThrownBy(() -> worker.begin("k", get())).hasMessageContaining("busy");
     pending.ok(new Answer.Absent());
-    assertThatThrownBy(pending::open).hasMessageContaining("ended already");
+    assertThatThrownBy(pending::indeterminate).hasMessageContaining("ended already");
   }
 
   @Test

@@ -2,8 +2,8 @@ package dev.flotilla.history;
 
 import dev.flotilla.history.RecordedTransaction.Access;
 import dev.flotilla.history.RecordedTransaction.Append;
-import dev.flotilla.history.RecordedTransaction.Ending;
 import dev.flotilla.history.RecordedTransaction.Read;
+import dev.flotilla.history.RecordedTransaction.TxnOutcome;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -17,11 +17,12 @@ final class SerialOrders {
 
   /** Tries every order, with and without each transaction whose outcome is unknown. */
   static boolean isLegal(List<RecordedTransaction> history) {
-    return search(history.stream().filter(t -> t.ending() != Ending.REFUSED).toList(), Map.of());
+    return search(
+        history.stream().filter(t -> t.outcome() != TxnOutcome.REFUSED).toList(), Map.of());
   }
 
   private static boolean search(List<RecordedTransaction> left, Map<String, List<String>> store) {
-    if (left.stream().allMatch(t -> t.ending() == Ending.UNKNOWN)) {
+    if (left.stream().allMatch(t -> t.outcome() == TxnOutcome.UNKNOWN)) {
       return true;
     }
     for (RecordedTransaction next : left) {
@@ -61,8 +62,9 @@ final class SerialOrders {
         steps.add(
             random.nextBoolean() ? new Read(key, List.of()) : new Append(key, id + "." + left));
       }
-      Ending ending = random.nextInt(4) > 0 ? Ending.COMMITTED : anyEnding(random);
-      if (ending == Ending.COMMITTED || (ending == Ending.UNKNOWN && random.nextBoolean())) {
+      TxnOutcome ending = random.nextInt(4) > 0 ? TxnOutcome.COMMITTED : anyEnding(random);
+      if (ending == TxnOutcome.COMMITTED
+          || (ending == TxnOutcome.UNKNOWN && random.nextBoolean())) {
         steps = run(steps, store);
       }
       long at = 10L * id;
@@ -78,8 +80,8 @@ final class SerialOrders {
     RecordedTransaction old = history.get(index);
     List<Access> steps = new ArrayList<>(old.steps());
     long call = old.callNanos();
-    long end = old.ending() == Ending.UNKNOWN ? call + 20 : old.returnNanos();
-    Ending ending = old.ending();
+    long end = old.outcome() == TxnOutcome.UNKNOWN ? call + 20 : old.returnNanos();
+    TxnOutcome ending = old.outcome();
     int position = random.nextInt(steps.size());
     switch (random.nextInt(6)) {
       case 0 -> ending = anyEnding(random);
@@ -119,13 +121,13 @@ final class SerialOrders {
     return new Read(read.key(), list);
   }
 
-  private static Ending anyEnding(SplittableRandom random) {
-    return Ending.values()[random.nextInt(Ending.values().length)];
+  private static TxnOutcome anyEnding(SplittableRandom random) {
+    return TxnOutcome.values()[random.nextInt(TxnOutcome.values().length)];
   }
 
   private static RecordedTransaction ended(
-      int id, List<Access> steps, long call, long end, Ending ending) {
+      int id, List<Access> steps, long call, long end, TxnOutcome ending) {
     return new RecordedTransaction(
-        id, steps, call, ending == Ending.UNKNOWN ? RecordedOperation.NEVER : end, ending);
+        id, steps, call, ending == TxnOutcome.UNKNOWN ? RecordedOperation.NEVER : end, ending);
   }
 }

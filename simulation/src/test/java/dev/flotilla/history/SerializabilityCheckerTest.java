@@ -24,7 +24,7 @@ class SerializabilityCheckerTest {
     return new Read(key, List.of(elements));
   }
 
-  private TransactionRecorder.Begun begin(Access... steps) {
+  private TransactionRecorder.PendingTransaction begin(Access... steps) {
     return recorder.begin(List.of(steps));
   }
 

@@ -12,22 +12,22 @@ class WriteLedgerTest {
 
   @Test
   void acknowledgedOnceOpenAtWillRefusedNever() {
-    ledger.acked("a");
-    ledger.open("b");
-    ledger.open("c");
-    ledger.refused("d");
-    assertThat(ledger.judge(Map.of("a", 1, "b", 1)).clean()).isTrue();
+    ledger.recordAcked("a");
+    ledger.recordUnknown("b");
+    ledger.recordUnknown("c");
+    ledger.recordRefused("d");
+    assertThat(ledger.check(Map.of("a", 1, "b", 1)).isClean()).isTrue();
     assertThat(ledger.elements()).containsExactly("a", "b", "c", "d");
   }
 
   @Test
   void everyKindOfDamageIsNamed() {
-    ledger.acked("lost");
-    ledger.acked("doubled");
-    ledger.open("doubled too");
-    ledger.refused("revived");
+    ledger.recordAcked("lost");
+    ledger.recordAcked("doubled");
+    ledger.recordUnknown("doubled too");
+    ledger.recordRefused("revived");
     WriteLedger.Findings findings =
-        ledger.judge(Map.of("doubled", 2, "doubled too", 3, "revived", 1, "strange", 1));
+        ledger.check(Map.of("doubled", 2, "doubled too", 3, "revived", 1, "strange", 1));
     assertThat(findings)
         .isEqualTo(
             new WriteLedger.Findings(
@@ -36,12 +36,12 @@ class WriteLedgerTest {
                 List.of("doubled", "doubled too"),
                 List.of("revived"),
                 List.of("strange")));
-    assertThat(findings.clean()).isFalse();
+    assertThat(findings.isClean()).isFalse();
   }
 
   @Test
   void anElementIsWrittenByOneOperation() {
-    ledger.acked("a");
-    assertThatThrownBy(() -> ledger.open("a")).hasMessageContaining("twice");
+    ledger.recordAcked("a");
+    assertThatThrownBy(() -> ledger.recordUnknown("a")).hasMessageContaining("twice");
   }
 }

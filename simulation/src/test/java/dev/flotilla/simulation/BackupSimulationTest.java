@@ -8,13 +8,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import dev.flotilla.simulation.Scenarios.Profile;
-import dev.flotilla.simulation.control.Step;
+import dev.flotilla.simulation.control.MoveStep;
 import dev.flotilla.simulation.faults.Fault;
 import dev.flotilla.simulation.faults.Fault.Kind;
 import dev.flotilla.simulation.faults.StepTarget;
 import dev.flotilla.simulation.faults.StepTarget.Side;
-import dev.flotilla.simulation.world.Mark;
-import dev.flotilla.simulation.world.Marks;
+import dev.flotilla.simulation.world.CoverageMark;
+import dev.flotilla.simulation.world.CoverageMarks;
 import dev.flotilla.simulation.world.Topology;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,13 +36,13 @@ class BackupSimulationTest {
   @Test
   void everyCutRestoresOverManySeeds() {
     assertThat(SimulationTest.run(Profile.BACKUP, Math.max(1, SEEDS)).hits())
-        .containsKeys(Mark.CUT_RESTORED_FROM_ARCHIVE, Mark.MOVE_COMMITTED);
+        .containsKeys(CoverageMark.CUT_RESTORED_FROM_ARCHIVE, CoverageMark.MOVE_COMMITTED);
   }
 
   @Tag("slow")
   @Test
   void aWholeBackupRemainsBesideDamageAndWrongClocks() {
-    Marks marks = new Marks();
+    CoverageMarks marks = new CoverageMarks();
     for (long seed = 1; seed <= 2; seed++) {
       for (Scenario scenario :
           List.of(ScriptedRuns.damagedBackups(seed), ScriptedRuns.wrongClocks(seed))) {
@@ -53,23 +53,26 @@ class BackupSimulationTest {
         marks.addAll(result.marks());
       }
     }
-    assertThat(marks.hits()).containsKeys(Mark.BACKUP_DAMAGED, Mark.AGENT_READ_A_WRONG_CLOCK);
+    assertThat(marks.hits())
+        .containsKeys(CoverageMark.BACKUP_DAMAGED, CoverageMark.AGENT_READ_A_WRONG_CLOCK);
   }
 
   @Tag("slow")
   @Test
   void everyCutRestoresWhileANewGroupGetsSlotsAndLosesItsLeader() {
-    int importing = new StepTarget(Step.IMPORT, true, Side.TARGET).amount();
+    int importing = new StepTarget(MoveStep.IMPORT, true, Side.TARGET).encode();
     List<Fault> faults =
         new ArrayList<>(
             List.of(
                 fault(Kind.ADD_GROUP, 2_000, 0, 0, 0),
                 fault(Kind.KILL_AT_STEP, 2_000, 300, 0, importing)));
-    for (Step step : List.of(Step.IMPORT, Step.DECIDE, Step.ACTIVATE, Step.RELEASE, Step.TRIM)) {
+    for (MoveStep step :
+        List.of(
+            MoveStep.IMPORT, MoveStep.DECIDE, MoveStep.ACTIVATE, MoveStep.RELEASE, MoveStep.TRIM)) {
       faults.add(fault(Kind.CUT_AT_STEP, 2_000, 0, 0, step.ordinal()));
     }
     Topology cluster = withKeyspace(cluster(3, 3, 0, "123", "123"), "123");
-    Marks marks = new Marks();
+    CoverageMarks marks = new CoverageMarks();
     for (long seed = 1; seed <= 3; seed++) {
       RunResult result = Simulation.run(BackupScenarios.of(seed, cluster, faults, 5_000));
       assertThat(result.passed()).as(() -> SimulationTest.report(result, Profile.BACKUP)).isTrue();
@@ -77,10 +80,10 @@ class BackupSimulationTest {
     }
     assertThat(marks.hits())
         .containsKeys(
-            Mark.ADDED_GROUP_RESTORED_FROM_ITS_LOG,
-            Mark.TARGET_LEADER_HIT_AT_STEP,
-            Mark.CUT_WITH_FROZEN_SLOTS,
-            Mark.MOVE_COMMITTED);
+            CoverageMark.ADDED_GROUP_RESTORED_FROM_ITS_LOG,
+            CoverageMark.TARGET_LEADER_HIT_AT_STEP,
+            CoverageMark.CUT_WITH_FROZEN_SLOTS,
+            CoverageMark.MOVE_COMMITTED);
   }
 
   /** Only the nodes of {@code meta} and the keyspace are ahead, so slots can move meanwhile. */
@@ -93,7 +96,9 @@ class BackupSimulationTest {
                 fault(Kind.WEIGH_GROUP, 2_000, 0, 0, 2),
                 fault(Kind.MAJORITY_LOST, 4_000, 100, 0, 0),
                 fault(Kind.AGENT_KILLED, 4_500, 0, 0, 2)));
-    for (Step step : List.of(Step.IMPORT, Step.DECIDE, Step.ACTIVATE, Step.RELEASE, Step.TRIM)) {
+    for (MoveStep step :
+        List.of(
+            MoveStep.IMPORT, MoveStep.DECIDE, MoveStep.ACTIVATE, MoveStep.RELEASE, MoveStep.TRIM)) {
       faults.add(fault(Kind.CUT_AT_STEP, 2_000, 0, 0, step.ordinal()));
     }
     Topology cluster = withKeyspace(cluster(5, 5, 0, "123", "345", "345"), "124");
@@ -101,11 +106,11 @@ class BackupSimulationTest {
     assertThat(result.passed()).as(() -> SimulationTest.report(result, Profile.BACKUP)).isTrue();
     assertThat(result.marks().hits())
         .containsKeys(
-            Mark.CUT_WITH_CLOCKS_AN_HOUR_APART,
-            Mark.CUT_RESTORED_FROM_ARCHIVE,
-            Mark.CUT_WITH_FROZEN_SLOTS,
-            Mark.MOVE_COMMITTED,
-            Mark.AGENT_KILLED,
-            Mark.SURVIVOR_RECOVERED);
+            CoverageMark.CUT_WITH_CLOCKS_AN_HOUR_APART,
+            CoverageMark.CUT_RESTORED_FROM_ARCHIVE,
+            CoverageMark.CUT_WITH_FROZEN_SLOTS,
+            CoverageMark.MOVE_COMMITTED,
+            CoverageMark.AGENT_KILLED,
+            CoverageMark.SURVIVOR_RECOVERED);
   }
 }

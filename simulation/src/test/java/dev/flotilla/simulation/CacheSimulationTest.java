@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import dev.flotilla.simulation.Scenarios.Profile;
-import dev.flotilla.simulation.world.Mark;
-import dev.flotilla.simulation.world.Marks;
+import dev.flotilla.simulation.world.CoverageMark;
+import dev.flotilla.simulation.world.CoverageMarks;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
@@ -27,14 +27,20 @@ class CacheSimulationTest {
   @Test
   void cachesSurviveDeposedLeaders() {
     assertThat(run(List.of(CachedRuns.deposed(1))).hits())
-        .containsKeys(Mark.CACHE_HIT, Mark.CACHE_EMPTIED, Mark.ROLL_CALL_INSIDE_A_PASS);
+        .containsKeys(
+            CoverageMark.CACHE_HIT,
+            CoverageMark.CACHE_EMPTIED,
+            CoverageMark.ROLL_CALL_INSIDE_A_PASS);
   }
 
   @Tag("slow")
   @Test
   void everythingHoldsOverManySeeds() {
     assertThat(SimulationTest.run(Profile.CACHES, SEEDS).hits())
-        .containsKeys(Mark.CACHE_HIT, Mark.CACHE_PASSED_READ_ON, Mark.STALE_READ_ANSWERED);
+        .containsKeys(
+            CoverageMark.CACHE_HIT,
+            CoverageMark.CACHE_PASSED_READ_ON,
+            CoverageMark.STALE_READ_ANSWERED);
   }
 
   @Tag("slow")
@@ -54,9 +60,10 @@ class CacheSimulationTest {
                     CachedRuns.restores(seed),
                     CachedRuns.redis(seed)))
             .toList();
-    assertThat(Stream.of(Mark.values()).filter(Mark::isOfCaches))
+    assertThat(Stream.of(CoverageMark.values()).filter(CoverageMark::needsCaches))
         .as("the paths of caches")
-        .isSubsetOf(run(scenarios).hits().keySet().stream().filter(Mark::isOfCaches).toList());
+        .isSubsetOf(
+            run(scenarios).hits().keySet().stream().filter(CoverageMark::needsCaches).toList());
   }
 
   @Tag("slow")
@@ -66,8 +73,8 @@ class CacheSimulationTest {
         .isEqualTo(Simulation.run(CachedRuns.redis(1)).traceHash());
   }
 
-  private static Marks run(List<Scenario> scenarios) {
-    Marks marks = new Marks();
+  private static CoverageMarks run(List<Scenario> scenarios) {
+    CoverageMarks marks = new CoverageMarks();
     for (RunResult result : scenarios.parallelStream().map(Simulation::run).toList()) {
       assertThat(result.passed()).as(() -> SimulationTest.report(result, Profile.CACHES)).isTrue();
       marks.addAll(result.marks());

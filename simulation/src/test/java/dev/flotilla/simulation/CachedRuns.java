@@ -87,7 +87,7 @@ public final class CachedRuns {
         workload(3, 4, 15),
         List.of(fault(Kind.TXN_TROUBLE, START, 9_000, 0, 15)),
         2_500,
-        Scenario.Service.TRANSACTIONS);
+        Scenario.Feature.TRANSACTIONS);
   }
 
   /** Half of the slots move there and back, and for a while one balancer does not learn of it. */
@@ -97,11 +97,11 @@ public final class CachedRuns {
             fault(Kind.BALANCER_RESTART, START, 1_200, 1, 1),
             fault(Kind.WEIGH_GROUP, START + 200, 0, 0, 2),
             fault(Kind.WEIGH_GROUP, 2_400, 0, 0, 5));
-    return withMeta(seed, workload(4, 12, 10), faults, 3_200, Scenario.Service.CACHES);
+    return withMeta(seed, workload(4, 12, 10), faults, 3_200, Scenario.Feature.CACHES);
   }
 
   public static Scenario restores(long seed) {
-    return CacheScenarios.cached(ContendedRuns.cuts(seed));
+    return CacheScenarios.withCaches(ContendedRuns.cuts(seed));
   }
 
   /** Connections at both of Redis's ports, whose second balancer is cut off for a moment. */
@@ -109,7 +109,7 @@ public final class CachedRuns {
     List<Fault> faults =
         List.of(
             fault(Kind.TXN_TROUBLE, START, 9_000, 0, 5), fault(Kind.PARTITION, 3_000, 250, 0, 8));
-    return withMeta(seed, workload(1, 4, 400), faults, 4_000, Scenario.Service.REDIS);
+    return withMeta(seed, workload(1, 4, 400), faults, 4_000, Scenario.Feature.REDIS);
   }
 
   private static WorkloadPlan workload(int clients, int keys, int thinkMillis) {
@@ -117,10 +117,10 @@ public final class CachedRuns {
   }
 
   private static Scenario withMeta(
-      long seed, WorkloadPlan workload, List<Fault> faults, int millis, Scenario.Service clients) {
+      long seed, WorkloadPlan workload, List<Fault> faults, int millis, Scenario.Feature clients) {
     ClusterPlan plan =
         ElasticScenarios.cluster(cluster(2, 2, 0, "1", "1", "2"), new SplittableRandom(~seed));
-    return CacheScenarios.cached(
+    return CacheScenarios.withCaches(
         new Scenario(seed, Scenario.Store.BOTH, plan, LINKS, workload, faults, millis)
             .with(clients));
   }
@@ -136,7 +136,7 @@ public final class CachedRuns {
     for (int group = 1; group <= groupCount; group++) {
       groups.put(group, new TreeSet<>(List.of(1, 2, 3)));
     }
-    ClusterPlan drawn = Scenarios.draw(seed, Scenarios.Profile.SWARM).cluster();
+    ClusterPlan drawn = Scenarios.generate(seed, Scenarios.Profile.SWARM).cluster();
     ClusterPlan plan =
         new ClusterPlan(
             new Topology(nodes, groups, 2),
@@ -147,7 +147,7 @@ public final class CachedRuns {
             drawn.driftPerMillion(),
             2 * MILLIS,
             drawn.restartMillis());
-    return CacheScenarios.cached(
+    return CacheScenarios.withCaches(
         new Scenario(seed, Scenario.Store.KV, plan, links, workload, faults, CHAOS_MILLIS));
   }
 

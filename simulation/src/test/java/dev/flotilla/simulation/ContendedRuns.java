@@ -41,7 +41,7 @@ public final class ContendedRuns {
         List.of(
             fault(Kind.TXN_TROUBLE, START, 9_000, 0, 18),
             fault(Kind.HASTY_RESOLVERS, START, 9_000, 0, 40),
-            fault(Kind.COORDINATOR_STALLS, 1_500, 200, 0, TxnStep.COMMIT.amount(false)),
+            fault(Kind.COORDINATOR_STALLS, 1_500, 200, 0, TxnStep.COMMIT.encode(false)),
             fault(Kind.DISKS_IN_RESERVE, 2_900, 9_000, 0, 0)),
         4_000);
   }
@@ -56,7 +56,7 @@ public final class ContendedRuns {
     faults.add(fault(Kind.TXN_TROUBLE, 600, 900, 0, 20));
     for (TxnStep step : TxnStep.ORDINARY) {
       int atMillis = START + 600 * step.ordinal();
-      faults.add(fault(Kind.COORDINATOR_DIES, atMillis, 100, 0, step.amount(seed % 2 == 0)));
+      faults.add(fault(Kind.COORDINATOR_DIES, atMillis, 100, 0, step.encode(seed % 2 == 0)));
     }
     // The amounts give the second group the weight 3, then 1, and then the first the weight 3.
     faults.add(fault(Kind.WEIGH_GROUP, 1_700, 0, 0, 2));
@@ -81,7 +81,7 @@ public final class ContendedRuns {
     faults.add(fault(Kind.KILL, 1_000, 6_000, 2, 0));
     faults.add(fault(Kind.HASTY_RESOLVERS, 1_000, 9_000, 0, 5));
     for (int atMillis = 800; atMillis < 1_000; atMillis += 50) {
-      faults.add(fault(Kind.COORDINATOR_DIES, atMillis, 0, 0, TxnStep.RESOLVE.amount(false)));
+      faults.add(fault(Kind.COORDINATOR_DIES, atMillis, 0, 0, TxnStep.RESOLVE.encode(false)));
     }
     return scenario(seed, 24, 15, faults, 7_200);
   }
@@ -90,10 +90,10 @@ public final class ContendedRuns {
   public static Scenario cuts(long seed) {
     List<Fault> faults = new ArrayList<>();
     for (int atMillis = START; atMillis < 2_000; atMillis += 100) {
-      faults.add(fault(Kind.COORDINATOR_DIES, atMillis, 0, 0, TxnStep.RESOLVE.amount(false)));
+      faults.add(fault(Kind.COORDINATOR_DIES, atMillis, 0, 0, TxnStep.RESOLVE.encode(false)));
     }
     return TxnScenarios.with(
-        Scenario.Service.TRANSACTIONS,
+        Scenario.Feature.TRANSACTIONS,
         BackupScenarios.of(seed, withKeyspace(CLUSTER, "2"), faults, 2_500)
             .withWorkload(workload(24, 20)),
         false);
@@ -101,9 +101,9 @@ public final class ContendedRuns {
 
   /** One of these runs with Redis's clients in place of those of transactions. */
   public static Scenario ofRedis(Scenario run) {
-    Set<Scenario.Service> services = EnumSet.copyOf(run.services());
-    services.remove(Scenario.Service.TRANSACTIONS);
-    services.add(Scenario.Service.REDIS);
+    Set<Scenario.Feature> services = EnumSet.copyOf(run.features());
+    services.remove(Scenario.Feature.TRANSACTIONS);
+    services.add(Scenario.Feature.REDIS);
     WorkloadPlan plan = run.workload();
     return new Scenario(
         run.seed(),
@@ -124,7 +124,7 @@ public final class ContendedRuns {
     return ofRedis(run)
         .withWorkload(workload(4, 400))
         .withFaults(faults)
-        .with(Scenario.Service.FIELD_EXPIRY);
+        .with(Scenario.Feature.FIELD_EXPIRY);
   }
 
   /** Bursts of Redis writes share transactions, while steps come late and a node restarts. */
@@ -135,7 +135,7 @@ public final class ContendedRuns {
             // Abandoned locks would otherwise stop their clients for most of the run.
             fault(Kind.HASTY_RESOLVERS, START, 9_000, 0, 40),
             fault(Kind.KILL, 2_200, 50, 2, 0));
-    return ofRedis(scenario(seed, 4, 100, faults, 2_500)).with(Scenario.Service.REDIS_BURSTS);
+    return ofRedis(scenario(seed, 4, 100, faults, 2_500)).with(Scenario.Feature.REDIS_BURSTS);
   }
 
   private static WorkloadPlan workload(int keys, int thinkMillis) {
@@ -145,12 +145,12 @@ public final class ContendedRuns {
   private static Scenario scenario(
       long seed, int keys, int thinkMillis, List<Fault> faults, int chaosMillis) {
     return TxnScenarios.with(
-        Scenario.Service.TRANSACTIONS,
+        Scenario.Feature.TRANSACTIONS,
         new Scenario(
             seed,
             Scenario.Store.BOTH,
             ElasticScenarios.cluster(CLUSTER, new SplittableRandom(~seed)),
-            LinkConditions.CALM,
+            LinkConditions.RELIABLE,
             workload(keys, thinkMillis),
             faults,
             chaosMillis),

@@ -5,16 +5,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import dev.flotilla.simulation.Scenarios.Profile;
-import dev.flotilla.simulation.control.Step;
+import dev.flotilla.simulation.control.MoveStep;
 import dev.flotilla.simulation.faults.Fault;
 import dev.flotilla.simulation.faults.Fault.Kind;
 import dev.flotilla.simulation.faults.StepTarget;
 import dev.flotilla.simulation.faults.StepTarget.Side;
 import dev.flotilla.simulation.workload.WorkloadPlan;
 import dev.flotilla.simulation.world.ClusterPlan;
+import dev.flotilla.simulation.world.CoverageMark;
+import dev.flotilla.simulation.world.CoverageMarks;
 import dev.flotilla.simulation.world.LinkConditions;
-import dev.flotilla.simulation.world.Mark;
-import dev.flotilla.simulation.world.Marks;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -46,48 +46,49 @@ class ElasticSimulationTest {
 
   @Test
   void everythingHoldsAndEverythingHappensOverManySeeds() {
-    Marks marks = SimulationTest.run(Profile.ELASTIC, SEEDS);
-    assertThat(marks.count(Mark.MOVE_COMMITTED)).isPositive();
+    CoverageMarks marks = SimulationTest.run(Profile.ELASTIC, SEEDS);
+    assertThat(marks.count(CoverageMark.MOVE_COMMITTED)).isPositive();
     if (SEEDS >= SEEDS_FOR_ALL_MARKS) {
       assertThat(marks.hits().keySet())
           .containsAll(
-              Stream.of(Mark.values())
-                  .filter(Mark::isOfOrders)
-                  .filter(
-                      mark -> mark != Mark.POWER_LOST_IN_TRIM) // rare, so it has a test of its own
+              Stream.of(CoverageMark.values())
+                  .filter(CoverageMark::needsOperator)
+                  .filter(mark ->
+                      mark != CoverageMark.POWER_LOST_IN_TRIM) // rare, so it has a test of its own
                   .toList());
     }
   }
 
   @Test
   void everythingHoldsForBatches() {
-    Marks marks = SimulationTest.run(Profile.BATCHES, Math.max(1, SEEDS / 3));
-    assertThat(marks.count(Mark.BATCH_APPLIED)).isPositive();
+    CoverageMarks marks = SimulationTest.run(Profile.BATCHES, Math.max(1, SEEDS / 3));
+    assertThat(marks.count(CoverageMark.BATCH_APPLIED)).isPositive();
     if (SEEDS >= SEEDS_FOR_ALL_MARKS) {
       assertThat(marks.hits())
-          .containsKeys(Mark.BATCH_ANSWERED_FROM_SESSION, Mark.WRITE_OF_BATCH_SKIPPED);
+          .containsKeys(
+              CoverageMark.BATCH_ANSWERED_FROM_SESSION, CoverageMark.WRITE_OF_BATCH_SKIPPED);
     }
   }
 
   @Test
   void aClusterGainsAndLosesAnEmptyGroupUnderLoad() {
-    Marks marks = addAndRemove(Kind.ADD_EMPTY_GROUP).marks();
+    CoverageMarks marks = addAndRemove(Kind.ADD_EMPTY_GROUP).marks();
 
-    assertThat(marks.count(Mark.EMPTY_GROUP_REMOVED)).isEqualTo(1);
-    assertThat(marks.count(Mark.MOVE_COMMITTED)).isZero();
+    assertThat(marks.count(CoverageMark.EMPTY_GROUP_REMOVED)).isEqualTo(1);
+    assertThat(marks.count(CoverageMark.MOVE_COMMITTED)).isZero();
   }
 
   @Test
   void slotsMoveToANewGroupAndBackAndNoClientNotices() {
-    Marks marks = addAndRemove(Kind.ADD_GROUP).marks();
+    CoverageMarks marks = addAndRemove(Kind.ADD_GROUP).marks();
 
     assertThat(marks.hits())
         .containsKeys(
-            Mark.GROUP_REMOVED,
-            Mark.SLOT_MOVED_BACK,
-            Mark.WATCH_FOLLOWED_KEY,
-            Mark.OLD_CLIENT_REFUSED);
-    assertThat(marks.count(Mark.MOVE_ABORTED)).isZero();
+            CoverageMark.GROUP_REMOVED,
+            CoverageMark.SLOT_MOVED_BACK,
+            CoverageMark.WATCH_FOLLOWED_KEY,
+            CoverageMark.OLD_CLIENT_REFUSED);
+    assertThat(marks.count(CoverageMark.MOVE_ABORTED)).isZero();
   }
 
   private static RunResult addAndRemove(Kind add) {
@@ -98,50 +99,50 @@ class ElasticSimulationTest {
             new Fault(Kind.REMOVE_GROUP, 3_500, 0, 0, 0, 0));
     assertThat(result.operations()).isGreaterThan(100);
     assertThat(result.marks().hits())
-        .containsEntry(Mark.GROUP_ADDED, 1L)
-        .containsEntry(Mark.REPLICA_DELETED, 3L)
+        .containsEntry(CoverageMark.GROUP_ADDED, 1L)
+        .containsEntry(CoverageMark.REPLICA_DELETED, 3L)
         .doesNotContainKeys(
-            Mark.NODE_RESTARTED,
-            Mark.COMMAND_REFUSED,
-            Mark.COMMAND_UNKNOWN,
-            Mark.WATCH_MISSED_CHANGES);
+            CoverageMark.NODE_RESTARTED,
+            CoverageMark.COMMAND_REFUSED,
+            CoverageMark.COMMAND_UNKNOWN,
+            CoverageMark.WATCH_MISSED_CHANGES);
     return result;
   }
 
   /** Each run takes the three leaders in turn, so that all of them are hit at the step. */
   @Tag("slow")
   @ParameterizedTest
-  @EnumSource(Step.class)
-  void aMoveEndsWhenItsLeadersAreLostAtAStep(Step step) {
+  @EnumSource(MoveStep.class)
+  void aMoveEndsWhenItsLeadersAreLostAtAStep(MoveStep step) {
     List<Fault> faults = new ArrayList<>();
     faults.add(new Fault(Kind.ADD_GROUP, CHANGE_MILLIS, 0, 0, 0, 0));
     faults.add(new Fault(Kind.WEIGH_GROUP, 4_000, 0, 0, 0, 2));
-    if (step == Step.ABORT) {
-      StepTarget copying = new StepTarget(Step.IMPORT, true, Side.SOURCE);
+    if (step == MoveStep.ABORT) {
+      StepTarget copying = new StepTarget(MoveStep.IMPORT, true, Side.SOURCE);
       faults.addAll(
           Collections.nCopies(
-              3, new Fault(Kind.POWER_LOSS_AT_STEP, CHANGE_MILLIS, 100, 0, 0, copying.amount())));
+              3, new Fault(Kind.POWER_LOSS_AT_STEP, CHANGE_MILLIS, 100, 0, 0, copying.encode())));
     }
     for (Side side : Side.values()) {
       int turn = step.ordinal() + side.ordinal();
       Kind kind = turn % 2 == 0 ? Kind.KILL_AT_STEP : Kind.ISOLATE_AT_STEP;
       faults.add(
           new Fault(
-              kind, CHANGE_MILLIS, 900, 0, 0, new StepTarget(step, turn % 4 < 2, side).amount()));
+              kind, CHANGE_MILLIS, 900, 0, 0, new StepTarget(step, turn % 4 < 2, side).encode()));
     }
 
     assertThat(run(1 + step.ordinal(), faults.toArray(Fault[]::new)).marks().hits())
         .containsKeys(
-            Mark.SOURCE_LEADER_HIT_AT_STEP,
-            Mark.TARGET_LEADER_HIT_AT_STEP,
-            Mark.META_LEADER_HIT_AT_STEP,
-            Mark.MOVE_COMMITTED);
+            CoverageMark.SOURCE_LEADER_HIT_AT_STEP,
+            CoverageMark.TARGET_LEADER_HIT_AT_STEP,
+            CoverageMark.META_LEADER_HIT_AT_STEP,
+            CoverageMark.MOVE_COMMITTED);
   }
 
   @Tag("slow")
   @Test
   void slotsMoveBackAfterTheirSourceLostPowerInTrim() {
-    int inTrim = new StepTarget(Step.TRIM, true, Side.SOURCE).amount();
+    int inTrim = new StepTarget(MoveStep.TRIM, true, Side.SOURCE).encode();
 
     RunResult result =
         run(
@@ -150,12 +151,13 @@ class ElasticSimulationTest {
             new Fault(Kind.POWER_LOSS_AT_STEP, CHANGE_MILLIS, 200, 0, 0, inTrim),
             new Fault(Kind.REMOVE_GROUP, 5_500, 0, 0, 0, 0));
 
-    assertThat(result.marks().hits()).containsKeys(Mark.POWER_LOST_IN_TRIM, Mark.SLOT_MOVED_BACK);
+    assertThat(result.marks().hits())
+        .containsKeys(CoverageMark.POWER_LOST_IN_TRIM, CoverageMark.SLOT_MOVED_BACK);
   }
 
   /** Runs a seed's cluster on a good network, with these faults only. */
   private static RunResult run(long seed, Fault... faults) {
-    ClusterPlan cluster = Scenarios.draw(seed, Profile.ELASTIC).cluster();
+    ClusterPlan cluster = Scenarios.generate(seed, Profile.ELASTIC).cluster();
     // A client that numbers its own commands reuses a number now and then, and is refused.
     WorkloadPlan workload = new WorkloadPlan(3, 150, 20, 50, 40, 20, 0, 0, 20, 8);
     RunResult result =
@@ -164,7 +166,7 @@ class ElasticSimulationTest {
                 seed,
                 Scenario.Store.BOTH,
                 cluster,
-                LinkConditions.CALM,
+                LinkConditions.RELIABLE,
                 workload,
                 List.of(faults),
                 CHAOS_MILLIS));

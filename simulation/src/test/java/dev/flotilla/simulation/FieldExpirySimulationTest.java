@@ -27,7 +27,7 @@ class FieldExpirySimulationTest {
       Stream.of(ContendedRuns.busy(seed), ContendedRuns.moves(seed), ContendedRuns.cuts(seed))
           .map(ContendedRuns::ofExpiringFields)
           .forEach(FieldExpirySimulationTest::assertPasses);
-      assertPasses(Scenarios.draw(seed, Profile.REDIS).with(Scenario.Service.FIELD_EXPIRY));
+      assertPasses(Scenarios.generate(seed, Profile.REDIS).with(Scenario.Feature.FIELD_EXPIRY));
     }
   }
 

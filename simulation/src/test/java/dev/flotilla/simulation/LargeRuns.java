@@ -2,7 +2,7 @@ package dev.flotilla.simulation;
 
 import static dev.flotilla.simulation.ScriptedRuns.fault;
 
-import dev.flotilla.simulation.Scenario.Service;
+import dev.flotilla.simulation.Scenario.Feature;
 import dev.flotilla.simulation.faults.Fault;
 import dev.flotilla.simulation.faults.Fault.Kind;
 import dev.flotilla.simulation.faults.TxnStep;
@@ -30,7 +30,7 @@ public final class LargeRuns {
 
   /** Large jobs must finish while other clients write their keys. */
   public static Scenario hotKeys(long seed) {
-    return busy(seed).with(Service.HOT_KEYS);
+    return busy(seed).with(Feature.HOT_KEYS);
   }
 
   /** Steps come late and twice, resolvers abort live attempts, and the disks fill up. */
@@ -40,8 +40,8 @@ public final class LargeRuns {
         List.of(
             fault(Kind.TXN_TROUBLE, 600, 9_000, 0, 1),
             fault(Kind.HASTY_RESOLVERS, 600, 9_000, 0, 5),
-            fault(Kind.COORDINATOR_DIES, 900, 0, 0, TxnStep.LARGE_COMMIT.amount(true)),
-            fault(Kind.COORDINATOR_DIES, 2_000, 0, 0, TxnStep.LARGE_COMMIT.amount(true)),
+            fault(Kind.COORDINATOR_DIES, 900, 0, 0, TxnStep.LARGE_COMMIT.encode(true)),
+            fault(Kind.COORDINATOR_DIES, 2_000, 0, 0, TxnStep.LARGE_COMMIT.encode(true)),
             fault(Kind.DISKS_IN_RESERVE, 3_600, 9_000, 0, 0)));
   }
 
@@ -55,8 +55,8 @@ public final class LargeRuns {
             List.of(
                 fault(Kind.TXN_TROUBLE, 600, 9_000, 0, 1),
                 fault(Kind.HASTY_RESOLVERS, 600, 9_000, 0, 40),
-                fault(Kind.COORDINATOR_DIES, START, 0, 0, TxnStep.LARGE_COMMIT.amount(true)),
-                fault(Kind.COORDINATOR_DIES, 3_500, 0, 0, TxnStep.LEASE.amount(true))))
+                fault(Kind.COORDINATOR_DIES, START, 0, 0, TxnStep.LARGE_COMMIT.encode(true)),
+                fault(Kind.COORDINATOR_DIES, 3_500, 0, 0, TxnStep.LEASE.encode(true))))
         .withWorkload(IDLE_CLIENTS);
   }
 
@@ -70,7 +70,7 @@ public final class LargeRuns {
               START + 300 * faults.size(),
               0,
               0,
-              step.amount(seed % 2 == 0)));
+              step.encode(seed % 2 == 0)));
     }
     return of(ContendedRuns.lateSteps(seed), faults);
   }
@@ -91,7 +91,7 @@ public final class LargeRuns {
               atMillis,
               0,
               0,
-              TxnStep.LARGE_COMMIT.amount(faults.size() % 2 == 0)));
+              TxnStep.LARGE_COMMIT.encode(faults.size() % 2 == 0)));
     }
     return of(ContendedRuns.cuts(seed), faults)
         .withWorkload(seed % 2 == 0 ? IDLE_CLIENTS : CLIENTS);
@@ -101,6 +101,6 @@ public final class LargeRuns {
     return ContendedRuns.ofRedis(run)
         .withFaults(faults)
         .withWorkload(CLIENTS)
-        .with(Service.LARGE_JOBS);
+        .with(Feature.LARGE_JOBS);
   }
 }

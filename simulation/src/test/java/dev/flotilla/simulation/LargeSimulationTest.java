@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import dev.flotilla.simulation.Scenarios.Profile;
-import dev.flotilla.simulation.world.Mark;
-import dev.flotilla.simulation.world.Marks;
+import dev.flotilla.simulation.world.CoverageMark;
+import dev.flotilla.simulation.world.CoverageMarks;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
@@ -28,7 +28,7 @@ class LargeSimulationTest {
   @Test
   void everythingHoldsOverManySeeds() {
     assertThat(SimulationTest.run(Profile.LARGE, SEEDS).hits())
-        .containsKeys(Mark.LARGE_TXN_DECIDED, Mark.LEASE_RAN_OUT);
+        .containsKeys(CoverageMark.LARGE_TXN_DECIDED, CoverageMark.LEASE_RAN_OUT);
   }
 
   @Test
@@ -48,13 +48,14 @@ class LargeSimulationTest {
             .parallelStream()
             .map(Simulation::run)
             .toList();
-    Marks marks = new Marks();
+    CoverageMarks marks = new CoverageMarks();
     for (RunResult result : results) {
       assertThat(result.passed()).as(() -> SimulationTest.report(result, Profile.LARGE)).isTrue();
       marks.addAll(result.marks());
     }
     assertThat(marks.hits().keySet())
-        .containsAll(Stream.of(Mark.values()).filter(Mark::isOfLargeTransactions).toList());
+        .containsAll(
+            Stream.of(CoverageMark.values()).filter(CoverageMark::needsLargeTransactions).toList());
   }
 
   @Test

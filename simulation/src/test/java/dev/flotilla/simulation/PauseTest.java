@@ -5,18 +5,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.flotilla.simulation.check.InvariantChecker;
 import dev.flotilla.simulation.check.KeyHistory;
 import dev.flotilla.simulation.check.KvCommandChecker;
-import dev.flotilla.simulation.check.MetaChecker;
+import dev.flotilla.simulation.check.MetadataChecker;
 import dev.flotilla.simulation.check.SlotOwnership;
 import dev.flotilla.simulation.check.TxnChecker;
+import dev.flotilla.simulation.world.CoverageMarks;
 import dev.flotilla.simulation.world.Host;
-import dev.flotilla.simulation.world.Marks;
 import dev.flotilla.simulation.world.World;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 final class PauseTest {
-  private final Scenario scenario = Scenarios.draw(1, Scenarios.Profile.CALM);
-  private final SlotOwnership owners = new SlotOwnership(new Marks(), new MetaChecker(new Marks()));
+  private final Scenario scenario = Scenarios.generate(1, Scenarios.Profile.CALM);
+  private final SlotOwnership owners =
+      new SlotOwnership(new CoverageMarks(), new MetadataChecker(new CoverageMarks()));
   private final KeyHistory keys = new KeyHistory();
   private final World world =
       new World(
@@ -28,7 +29,11 @@ final class PauseTest {
                   observed,
                   group ->
                       new KvCommandChecker(
-                          group, new Marks(), owners, keys, new TxnChecker(observed, owners, keys)),
+                          group,
+                          new CoverageMarks(),
+                          owners,
+                          keys,
+                          new TxnChecker(observed, owners, keys)),
                   _ -> false));
   private final Host host = world.host(1);
 
@@ -54,6 +59,6 @@ final class PauseTest {
     while (world.timeline().step(TimeUnit.SECONDS.toNanos(1))) {
       assertThat(world.violation()).isNull();
     }
-    return world.trace().lastEvents().stream().anyMatch(event -> event.what().equals(Host.LOOP));
+    return world.trace().lastEvents().stream().anyMatch(event -> event.label().equals(Host.LOOP));
   }
 }

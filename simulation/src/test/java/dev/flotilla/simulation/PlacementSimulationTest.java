@@ -9,8 +9,8 @@ import ch.qos.logback.classic.Logger;
 import dev.flotilla.simulation.Scenarios.Profile;
 import dev.flotilla.simulation.faults.Fault;
 import dev.flotilla.simulation.faults.Fault.Kind;
-import dev.flotilla.simulation.world.Mark;
-import dev.flotilla.simulation.world.Marks;
+import dev.flotilla.simulation.world.CoverageMark;
+import dev.flotilla.simulation.world.CoverageMarks;
 import dev.flotilla.simulation.world.Topology;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
@@ -33,13 +33,14 @@ class PlacementSimulationTest {
   @Test
   void theBrakesHoldOverManySeeds() {
     assertThat(SimulationTest.run(Profile.PLACEMENT, SEEDS).hits())
-        .containsKeys(Mark.NODE_SUSPECT, Mark.VOTER_SPREAD, Mark.STEP_WAITED);
+        .containsKeys(
+            CoverageMark.NODE_SUSPECT, CoverageMark.VOTER_SPREAD, CoverageMark.STEP_WAITED);
   }
 
   @Test
   void aZoneDiesAndNewNodesTakeItsPlace() {
     Fault join = fault(Kind.JOIN, 6_000, 0, 0, 0);
-    Marks marks =
+    CoverageMarks marks =
         run(
             cluster(9, 6, 3, "123", "456", "126", "345"),
             fault(Kind.ZONE_DEATH, 1_500, 0, 1, 0),
@@ -47,19 +48,20 @@ class PlacementSimulationTest {
             join,
             join);
     assertThat(marks.hits())
-        .containsEntry(Mark.NODE_DECLARED_DEAD, 2L)
-        .containsEntry(Mark.VOTER_REPAIRED, 4L)
-        .containsKeys(Mark.ZONE_GONE, Mark.VOTER_SPREAD, Mark.REPLICA_BALANCED);
+        .containsEntry(CoverageMark.NODE_DECLARED_DEAD, 2L)
+        .containsEntry(CoverageMark.VOTER_REPAIRED, 4L)
+        .containsKeys(
+            CoverageMark.ZONE_GONE, CoverageMark.VOTER_SPREAD, CoverageMark.REPLICA_BALANCED);
   }
 
   @Tag("slow")
   @Test
   void threeNodesJoinAndAllEndWithinOneOfEven() {
     Fault join = fault(Kind.JOIN, 1_500, 0, 0, 0);
-    Marks marks = run(cluster(6, 3, 3, "123", "123", "123", "123"), join, join, join);
+    CoverageMarks marks = run(cluster(6, 3, 3, "123", "123", "123", "123"), join, join, join);
     assertThat(marks.hits())
-        .containsEntry(Mark.REPLICA_BALANCED, 6L)
-        .containsKey(Mark.ENDED_WITHIN_ONE_OF_EVEN);
+        .containsEntry(CoverageMark.REPLICA_BALANCED, 6L)
+        .containsKey(CoverageMark.ENDED_WITHIN_ONE_OF_EVEN);
   }
 
   /** The victim leads {@code meta}, so the driver must find its own node sick. */
@@ -70,17 +72,17 @@ class PlacementSimulationTest {
     "PACKET_LOSS, 10, DEGRADED_FOR_PACKET_LOSS",
     "NO_BALANCER, 0, DEGRADED_WITHOUT_BALANCERS"
   })
-  void leadershipLeavesASickNode(Kind sickness, int amount, Mark cause) {
-    Marks marks =
+  void leadershipLeavesASickNode(Kind sickness, int amount, CoverageMark cause) {
+    CoverageMarks marks =
         run(
             cluster(3, 3, 0, "123", "123"),
             new Fault(sickness, 2_000, 9_000, 0, Topology.META, amount));
     assertThat(marks.hits())
-        .containsKeys(cause, Mark.LEADER_EVACUATED)
-        .doesNotContainKey(Mark.NODE_DECLARED_DEAD);
+        .containsKeys(cause, CoverageMark.LEADER_EVACUATED)
+        .doesNotContainKey(CoverageMark.NODE_DECLARED_DEAD);
   }
 
-  private static Marks run(Topology cluster, Fault... faults) {
+  private static CoverageMarks run(Topology cluster, Fault... faults) {
     RunResult result = Simulation.run(PlacementScenarios.of(1, cluster, List.of(faults), 7_000));
     assertThat(result.passed()).as(() -> SimulationTest.report(result, Profile.PLACEMENT)).isTrue();
     return result.marks();

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import dev.flotilla.simulation.Scenarios.Profile;
-import dev.flotilla.simulation.world.Mark;
-import dev.flotilla.simulation.world.Marks;
+import dev.flotilla.simulation.world.CoverageMark;
+import dev.flotilla.simulation.world.CoverageMarks;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
@@ -28,13 +28,14 @@ class QuotaSimulationTest {
   @Test
   void everythingHoldsOverManySeeds() {
     assertThat(SimulationTest.run(Profile.QUOTAS, SEEDS).hits())
-        .containsKeys(Mark.KEY_EVICTED, Mark.WRITE_BEYOND_QUOTA);
+        .containsKeys(CoverageMark.KEY_EVICTED, CoverageMark.WRITE_BEYOND_QUOTA);
   }
 
   @Test
   void everyRarePathIsReached() {
-    List<Mark> wanted = Stream.of(Mark.values()).filter(Mark::isOfQuotas).toList();
-    Marks marks = new Marks();
+    List<CoverageMark> wanted =
+        Stream.of(CoverageMark.values()).filter(CoverageMark::needsQuotas).toList();
+    CoverageMarks marks = new CoverageMarks();
     for (long seed = 1; seed <= 40 && !marks.hits().keySet().containsAll(wanted); seed++) {
       RunResult result = Simulation.run(seed, Profile.QUOTAS);
       assertThat(result.passed()).as(() -> SimulationTest.report(result, Profile.QUOTAS)).isTrue();
@@ -45,13 +46,13 @@ class QuotaSimulationTest {
 
   @Test
   void aRestoredClusterHasItsQuotasAndCountsItsKeys() {
-    RunResult result = Simulation.run(ContendedRuns.cuts(1).with(Scenario.Service.QUOTAS));
+    RunResult result = Simulation.run(ContendedRuns.cuts(1).with(Scenario.Feature.QUOTAS));
     assertThat(result.passed()).as(() -> SimulationTest.report(result, Profile.QUOTAS)).isTrue();
   }
 
   @Test
   void theSameSeedGivesTheSameRun() {
-    Scenario scenario = ContendedRuns.moves(1).with(Scenario.Service.QUOTAS);
+    Scenario scenario = ContendedRuns.moves(1).with(Scenario.Feature.QUOTAS);
 
     assertThat(Simulation.run(scenario).traceHash())
         .isEqualTo(Simulation.run(scenario).traceHash());

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import dev.flotilla.simulation.Scenarios.Profile;
-import dev.flotilla.simulation.world.Mark;
-import dev.flotilla.simulation.world.Marks;
+import dev.flotilla.simulation.world.CoverageMark;
+import dev.flotilla.simulation.world.CoverageMarks;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
@@ -28,7 +28,10 @@ class RedisSimulationTest {
   @Test
   void everythingHoldsOverManySeeds() {
     assertThat(SimulationTest.run(Profile.REDIS, SEEDS).hits())
-        .containsKeys(Mark.TXN_DECIDED, Mark.REDIS_CONFLICT, Mark.PARTS_IN_MOVED_SLOT);
+        .containsKeys(
+            CoverageMark.TXN_DECIDED,
+            CoverageMark.REDIS_CONFLICT,
+            CoverageMark.PARTS_IN_MOVED_SLOT);
   }
 
   @Test
@@ -43,18 +46,18 @@ class RedisSimulationTest {
                     ContendedRuns.absentParticipant(seed),
                     ContendedRuns.cuts(seed)))
             .map(ContendedRuns::ofRedis)
-            .map(run -> run.seed() == 2 ? run.with(Scenario.Service.LISTENERS) : run)
+            .map(run -> run.seed() == 2 ? run.with(Scenario.Feature.LISTENERS) : run)
             .toList()
             .parallelStream()
             .map(Simulation::run)
             .toList();
-    Marks marks = new Marks();
+    CoverageMarks marks = new CoverageMarks();
     for (RunResult result : results) {
       assertThat(result.passed()).as(() -> SimulationTest.report(result, Profile.REDIS)).isTrue();
       marks.addAll(result.marks());
     }
     assertThat(marks.hits().keySet())
-        .containsAll(Stream.of(Mark.values()).filter(Mark::isOfRedis).toList());
+        .containsAll(Stream.of(CoverageMark.values()).filter(CoverageMark::needsRedis).toList());
   }
 
   @Test
@@ -68,7 +71,7 @@ class RedisSimulationTest {
   @Test
   void theSameSeedGivesTheSameRun() {
     Scenario scenario =
-        ContendedRuns.ofRedis(ContendedRuns.busy(1)).with(Scenario.Service.LISTENERS);
+        ContendedRuns.ofRedis(ContendedRuns.busy(1)).with(Scenario.Feature.LISTENERS);
     assertThat(Simulation.run(scenario).traceHash())
         .isEqualTo(Simulation.run(scenario).traceHash());
   }

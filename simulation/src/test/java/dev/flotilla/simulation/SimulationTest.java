@@ -6,8 +6,8 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import dev.flotilla.simulation.Scenarios.Profile;
 import dev.flotilla.simulation.faults.Fault;
-import dev.flotilla.simulation.world.Mark;
-import dev.flotilla.simulation.world.Marks;
+import dev.flotilla.simulation.world.CoverageMark;
+import dev.flotilla.simulation.world.CoverageMarks;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.EnumSet;
@@ -27,7 +27,8 @@ class SimulationTest {
   private static final int SEEDS_FOR_ALL_MARKS = 300;
 
   /** Hit once in some hundred seeds; these are too few to count on it. */
-  private static final EnumSet<Mark> RARE = EnumSet.of(Mark.SNAPSHOT_INSTALLED_OVER_LONGER_LOG);
+  private static final EnumSet<CoverageMark> RARE =
+      EnumSet.of(CoverageMark.SNAPSHOT_INSTALLED_OVER_LONGER_LOG);
 
   /** The gate draws it from the commit. */
   private static final long FIRST_SEED = Long.getLong("simulation.from", 1);
@@ -39,17 +40,17 @@ class SimulationTest {
 
   @Test
   void everythingHoldsAndEverythingHappensOverManySeeds() {
-    Marks marks = run(Profile.SWARM, SEEDS);
+    CoverageMarks marks = run(Profile.SWARM, SEEDS);
     requireMarks(
         marks,
         EnumSet.complementOf(RARE).stream()
-            .filter(mark -> !mark.isOfMvcc() && !mark.isOfControlPlane()));
+            .filter(mark -> !mark.needsMvcc() && !mark.needsControlPlane()));
   }
 
   @Test
   void everythingHoldsForOrderedStoresToo() {
-    Marks marks = run(Profile.MVCC, Math.max(1, SEEDS / 5));
-    requireMarks(marks, EnumSet.allOf(Mark.class).stream().filter(Mark::isOfMvcc));
+    CoverageMarks marks = run(Profile.MVCC, Math.max(1, SEEDS / 5));
+    requireMarks(marks, EnumSet.allOf(CoverageMark.class).stream().filter(CoverageMark::needsMvcc));
   }
 
   @Test
@@ -57,7 +58,7 @@ class SimulationTest {
     run(Profile.PARALLEL, Math.max(8, SEEDS / 40));
   }
 
-  private static void requireMarks(Marks marks, Stream<Mark> wanted) {
+  private static void requireMarks(CoverageMarks marks, Stream<CoverageMark> wanted) {
     if (SEEDS >= SEEDS_FOR_ALL_MARKS) {
       assertThat(marks.hits().keySet())
           .as("a mark that is never hit says that the runs do not reach what they claim to test")
@@ -66,7 +67,7 @@ class SimulationTest {
   }
 
   /** Seed 1 always runs, so that a mark which it is known to hit does not depend on luck. */
-  static Marks run(Profile profile, int seeds) {
+  static CoverageMarks run(Profile profile, int seeds) {
     long started = System.nanoTime();
     List<RunResult> results =
         LongStream.concat(LongStream.of(1), LongStream.range(FIRST_SEED, FIRST_SEED + seeds))
@@ -74,7 +75,7 @@ class SimulationTest {
             .parallel()
             .mapToObj(seed -> Simulation.run(seed, profile))
             .toList();
-    Marks marks = new Marks();
+    CoverageMarks marks = new CoverageMarks();
     long virtualNanos = 0;
     for (RunResult result : results) {
       assertThat(result.passed()).as(() -> report(result, profile)).isTrue();
@@ -89,7 +90,7 @@ class SimulationTest {
         seeds / seconds,
         virtualNanos / 3.6e12,
         marks.hits().size(),
-        Mark.values().length);
+        CoverageMark.values().length);
     return marks;
   }
 
@@ -106,7 +107,7 @@ class SimulationTest {
     for (long seed = 1; seed <= Math.max(2, SEEDS / 30); seed++) {
       RunResult result = Simulation.run(seed, Profile.CALM);
       assertThat(result.passed()).as(() -> report(result, Profile.CALM)).isTrue();
-      assertThat(result.marks().count(Mark.COMMAND_UNKNOWN)).isZero();
+      assertThat(result.marks().count(CoverageMark.COMMAND_UNKNOWN)).isZero();
     }
   }
 

@@ -47,7 +47,7 @@ public final class SiteRuns {
             List.of("123", "123", "123"),
             fault(Kind.REMOVE_GROUP, 5_000, 0, 0, 0),
             fault(Kind.SITE_DEATH, 7_000, 4_000, 1, 0))
-        .with(Scenario.Service.TRANSACTIONS);
+        .with(Scenario.Feature.TRANSACTIONS);
   }
 
   /** The only node of the first site is paused. */
@@ -81,7 +81,8 @@ public final class SiteRuns {
         Stream.of(faults).mapToInt(each -> each.atMillis() + each.forMillis()).max().orElse(0);
     return SiteScenarios.of(
         seed,
-        SiteScenarios.inSites(sites, nodes, near.groups(), new SplittableRandom(seed), true),
+        SiteScenarios.multiSiteTopology(
+            sites, nodes, near.groups(), new SplittableRandom(seed), true),
         List.of(faults),
         endMillis + 1_000);
   }

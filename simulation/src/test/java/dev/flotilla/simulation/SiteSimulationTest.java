@@ -6,8 +6,8 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import dev.flotilla.simulation.Scenarios.Profile;
 import dev.flotilla.simulation.faults.Fault;
-import dev.flotilla.simulation.world.Mark;
-import dev.flotilla.simulation.world.Marks;
+import dev.flotilla.simulation.world.CoverageMark;
+import dev.flotilla.simulation.world.CoverageMarks;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
@@ -29,37 +29,41 @@ class SiteSimulationTest {
   void theFirstSiteIsDestroyedAndNothingIsLost() {
     assertThat(run(SiteRuns.firstSiteDestroyed(1)).hits())
         .containsKeys(
-            Mark.SITE_DESTROYED,
-            Mark.MOVE_WHILE_SITE_AWAY,
-            Mark.TXN_DECIDED,
-            Mark.VOTER_REPAIRED,
-            Mark.LEADER_PREFERRED);
+            CoverageMark.SITE_DESTROYED,
+            CoverageMark.MOVE_WHILE_SITE_AWAY,
+            CoverageMark.TXN_DECIDED,
+            CoverageMark.VOTER_REPAIRED,
+            CoverageMark.LEADER_PREFERRED);
   }
 
   @Test
   void aSiteThatStaysAwayLeavesNoMajorityInAnother() {
     assertThat(run(SiteRuns.lastSiteAway(1)).hits())
-        .containsKeys(Mark.NODE_DECLARED_DEAD, Mark.STEP_WAITED_FOR_A_SITE, Mark.CHANGE_REFUSED)
-        .doesNotContainKey(Mark.VOTER_REPAIRED);
+        .containsKeys(
+            CoverageMark.NODE_DECLARED_DEAD,
+            CoverageMark.STEP_WAITED_FOR_A_SITE,
+            CoverageMark.CHANGE_REFUSED)
+        .doesNotContainKey(CoverageMark.VOTER_REPAIRED);
   }
 
   @Tag("slow")
   @Test
   void distanceAloneCausesNoElectionAndAbortsNoMove() {
-    assertThat(run(SiteRuns.onlyDistance(2)).hits()).containsKey(Mark.MOVE_COMMITTED);
+    assertThat(run(SiteRuns.onlyDistance(2)).hits()).containsKey(CoverageMark.MOVE_COMMITTED);
   }
 
   @Tag("slow")
   @Test
   void everythingHoldsOverManySeeds() {
     assertThat(SimulationTest.run(Profile.SITES, SEEDS).hits())
-        .containsKeys(Mark.LEADER_PREFERRED, Mark.MOVE_COMMITTED, Mark.TXN_DECIDED);
+        .containsKeys(
+            CoverageMark.LEADER_PREFERRED, CoverageMark.MOVE_COMMITTED, CoverageMark.TXN_DECIDED);
   }
 
   @Tag("slow")
   @Test
   void everyRarePathIsReached() {
-    Marks marks =
+    CoverageMarks marks =
         run(
             SiteRuns.firstSiteAway(1),
             SiteRuns.firstSiteDestroyed(2),
@@ -72,11 +76,11 @@ class SiteSimulationTest {
                         ScriptedRuns.fault(Fault.Kind.SITE_LINK_CUT, 8_000, 4_000, 1, 2))));
 
     assertThat(marks.hits().keySet())
-        .containsAll(Stream.of(Mark.values()).filter(Mark::isOfSites).toList());
+        .containsAll(Stream.of(CoverageMark.values()).filter(CoverageMark::needsSites).toList());
   }
 
-  private static Marks run(Scenario... scenarios) {
-    Marks marks = new Marks();
+  private static CoverageMarks run(Scenario... scenarios) {
+    CoverageMarks marks = new CoverageMarks();
     for (RunResult result : Stream.of(scenarios).parallel().map(Simulation::run).toList()) {
       assertThat(result.passed()).as(() -> SimulationTest.report(result, Profile.SITES)).isTrue();
       marks.addAll(result.marks());

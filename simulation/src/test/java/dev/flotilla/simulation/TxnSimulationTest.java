@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import dev.flotilla.simulation.Scenarios.Profile;
-import dev.flotilla.simulation.world.Mark;
-import dev.flotilla.simulation.world.Marks;
+import dev.flotilla.simulation.world.CoverageMark;
+import dev.flotilla.simulation.world.CoverageMarks;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
@@ -28,18 +28,21 @@ class TxnSimulationTest {
   void transactionsSurviveLateStepsAndRestores() {
     assertThat(run(List.of(ContendedRuns.lateSteps(1), ContendedRuns.cuts(1))).hits())
         .containsKeys(
-            Mark.TXN_DECIDED,
-            Mark.TXN_STEP_CAME_LATE,
-            Mark.ATTEMPT_ABORTED,
-            Mark.COMMIT_FENCED,
-            Mark.CUT_WITH_LOCKS);
+            CoverageMark.TXN_DECIDED,
+            CoverageMark.TXN_STEP_CAME_LATE,
+            CoverageMark.ATTEMPT_ABORTED,
+            CoverageMark.COMMIT_FENCED,
+            CoverageMark.CUT_WITH_LOCKS);
   }
 
   @Tag("slow")
   @Test
   void everythingHoldsOverManySeeds() {
     assertThat(SimulationTest.run(Profile.TRANSACTIONS, SEEDS).hits())
-        .containsKeys(Mark.TXN_DECIDED, Mark.MOVE_COMMITTED, Mark.CUT_RESTORED_FROM_ARCHIVE);
+        .containsKeys(
+            CoverageMark.TXN_DECIDED,
+            CoverageMark.MOVE_COMMITTED,
+            CoverageMark.CUT_RESTORED_FROM_ARCHIVE);
   }
 
   @Tag("slow")
@@ -56,7 +59,8 @@ class TxnSimulationTest {
                     ContendedRuns.cuts(seed)))
             .toList();
     assertThat(run(scenarios).hits().keySet())
-        .containsAll(Stream.of(Mark.values()).filter(Mark::isOfTransactions).toList());
+        .containsAll(
+            Stream.of(CoverageMark.values()).filter(CoverageMark::needsTransactions).toList());
   }
 
   @Tag("slow")
@@ -66,8 +70,8 @@ class TxnSimulationTest {
         .isEqualTo(Simulation.run(ContendedRuns.moves(1)).traceHash());
   }
 
-  private static Marks run(List<Scenario> scenarios) {
-    Marks marks = new Marks();
+  private static CoverageMarks run(List<Scenario> scenarios) {
+    CoverageMarks marks = new CoverageMarks();
     for (RunResult result : scenarios.parallelStream().map(Simulation::run).toList()) {
       assertThat(result.passed())
           .as(() -> SimulationTest.report(result, Profile.TRANSACTIONS))

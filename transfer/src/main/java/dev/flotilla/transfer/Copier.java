@@ -39,7 +39,7 @@ public final class Copier {
       }
     } catch (DamagedInputException e) {
       target.flush();
-      throw e.withAdvice();
+      throw e.toTransferException();
     }
     target.finish();
   }
@@ -47,7 +47,7 @@ public final class Copier {
   private void write(SourceKey key, KeyTarget target) {
 
     try {
-      target.write(key.observed(_ -> countElement()));
+      target.write(key.withObserver(_ -> countElement()));
       progress.update(++keys, source.fractionRead());
     } catch (AbandonedValueException e) {
       // The source has reported the key as omitted, or will return it again.

@@ -14,9 +14,9 @@ public final class CopyProgress {
   private final String verb;
   private final LongSupplier nanoTime;
   private final long intervalNanos;
-  private final Consumer<String> lines;
+  private final Consumer<String> output;
   private final long startNanos;
-  private long shownAtNanos;
+  private long lastPrintNanos;
 
   /**
    * Creates a progress printer.
@@ -26,13 +26,13 @@ public final class CopyProgress {
    *     nothing
    */
   public CopyProgress(
-      String verb, LongSupplier nanoTime, Duration interval, Consumer<String> lines) {
+      String verb, LongSupplier nanoTime, Duration interval, Consumer<String> output) {
     this.verb = verb;
     this.nanoTime = nanoTime;
     this.intervalNanos = interval.toNanos();
-    this.lines = lines;
+    this.output = output;
     this.startNanos = nanoTime.getAsLong();
-    this.shownAtNanos = startNanos;
+    this.lastPrintNanos = startNanos;
   }
 
   public static CopyProgress silent() {
@@ -46,20 +46,21 @@ public final class CopyProgress {
    */
   public void update(long keys, double fraction) {
     long now = nanoTime.getAsLong();
-    if (now - shownAtNanos < intervalNanos) {
+    if (now - lastPrintNanos < intervalNanos) {
       return;
     }
-    shownAtNanos = now;
+    lastPrintNanos = now;
     String line = "%s: %,d keys".formatted(verb, keys);
     if (fraction > 0 && fraction < 1) {
-      Duration left = Duration.ofNanos((long) ((now - startNanos) * (1 - fraction) / fraction));
-      line += ", %d %%, about %s left".formatted((int) (100 * fraction), rounded(left));
+      Duration remaining =
+          Duration.ofNanos((long) ((now - startNanos) * (1 - fraction) / fraction));
+      line += ", %d %%, about %s left".formatted((int) (100 * fraction), formatEstimate(remaining));
     }
-    lines.accept(line);
+    output.accept(line);
   }
 
   /** Formats a time estimate in coarse units, as at least one second. */
-  public static String rounded(Duration time) {
+  public static String formatEstimate(Duration time) {
     if (time.toHours() > 0) {
       return time.toHours() + " h " + time.toMinutesPart() + " min";
     }

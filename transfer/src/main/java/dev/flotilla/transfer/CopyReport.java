@@ -7,8 +7,8 @@ import java.util.function.Consumer;
  * not be copied.
  */
 public final class CopyReport {
-  private final String omission;
-  private final Consumer<String> lines;
+  private final String omissionLabel;
+  private final Consumer<String> output;
   private long written;
   private long kept;
   private long expired;
@@ -18,11 +18,11 @@ public final class CopyReport {
   /**
    * Creates an empty report.
    *
-   * @param omission the text that begins the line for an omitted key, such as "not imported"
+   * @param omissionLabel the text that begins the line for an omitted key, such as "not imported"
    */
-  public CopyReport(String omission, Consumer<String> lines) {
-    this.omission = omission;
-    this.lines = lines;
+  public CopyReport(String omissionLabel, Consumer<String> output) {
+    this.omissionLabel = omissionLabel;
+    this.output = output;
   }
 
   public void countWritten() {
@@ -38,25 +38,25 @@ public final class CopyReport {
   }
 
   /** Reports a key that already exists in the destination and is left unchanged. */
-  public void keep(SourceKey key) {
+  public void reportExisting(SourceKey key) {
     kept++;
-    lines.accept("exists already: " + key.describe());
+    output.accept("exists already: " + key.describe());
   }
 
   /** Reports an omitted key or Redis function library. The copy then counts as failed. */
   public void omit(String subject, String reason) {
-    fail("%s: %s: %s".formatted(omission, subject, reason));
+    fail("%s: %s: %s".formatted(omissionLabel, subject, reason));
   }
 
   /** Prints a line about data that is missing or inexact. The copy then counts as failed. */
   public void fail(String line) {
     failed++;
-    lines.accept(line);
+    output.accept(line);
   }
 
   /** Prints a line that does not change the result. */
   public void note(String line) {
-    lines.accept(line);
+    output.accept(line);
   }
 
   public long written() {
@@ -81,14 +81,14 @@ public final class CopyReport {
 
   public String summary() {
     return "%,d keys written".formatted(written)
-        + clause(kept, "kept as they were")
-        + clause(expired, "expired")
-        + clause(libraries, libraries == 1 ? "library loaded" : "libraries loaded")
-        + clause(failed, omission);
+        + formatCount(kept, "kept as they were")
+        + formatCount(expired, "expired")
+        + formatCount(libraries, libraries == 1 ? "library loaded" : "libraries loaded")
+        + formatCount(failed, omissionLabel);
   }
 
   /** Formats an additional count for a summary, or returns an empty string if the count is 0. */
-  public static String clause(long count, String what) {
-    return count == 0 ? "" : ", %,d %s".formatted(count, what);
+  public static String formatCount(long count, String label) {
+    return count == 0 ? "" : ", %,d %s".formatted(count, label);
   }
 }

@@ -23,7 +23,7 @@ public final class DamagedInputException extends RuntimeException {
     this.advice = advice;
   }
 
-  TransferException withAdvice() {
+  TransferException toTransferException() {
     return TransferException.failed(String.valueOf(getMessage()), advice.get(), this);
   }
 }

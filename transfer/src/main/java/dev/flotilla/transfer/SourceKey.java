@@ -45,7 +45,7 @@ public record SourceKey(
   /**
    * Returns a copy of this key whose value also passes each element to an observer as it is read.
    */
-  public SourceKey observed(Consumer<Element> observer) {
+  public SourceKey withObserver(Consumer<Element> observer) {
     return new SourceKey(
         name,
         type,

@@ -61,19 +61,19 @@ final class KeyFile {
     try {
       return encryption(parse(file));
     } catch (GeneralSecurityException e) {
-      throw notAKey(file);
+      throw invalidKeyFile(file);
     }
   }
 
   private static Encryption encryption(KeysetHandle keys) throws GeneralSecurityException {
     return new TinkEncryption(
-        only(keys, StreamingAeadKey.class)
+        keysOfType(keys, StreamingAeadKey.class)
             .getPrimitive(RegistryConfiguration.get(), StreamingAead.class),
-        only(keys, PrfKey.class).getPrimitive(RegistryConfiguration.get(), PrfSet.class));
+        keysOfType(keys, PrfKey.class).getPrimitive(RegistryConfiguration.get(), PrfSet.class));
   }
 
   /** Returns the keys of one type, newest first, because decryption tries them in order. */
-  private static KeysetHandle only(KeysetHandle keys, Class<? extends Key> kind)
+  private static KeysetHandle keysOfType(KeysetHandle keys, Class<? extends Key> kind)
       throws GeneralSecurityException {
     KeysetHandle.Builder chosen = KeysetHandle.newBuilder();
     for (int i = keys.size() - 1; i >= 0; i--) {
@@ -89,8 +89,8 @@ final class KeyFile {
   static void create(Path file) throws IOException {
     try {
       write(file, withNewPair(KeysetHandle.newBuilder()));
-      var _ = PrivateFiles.handOver(file);
-      syncFolder(file);
+      var _ = PrivateFiles.inheritOwner(file);
+      syncParentDirectory(file);
     } catch (FileAlreadyExistsException e) {
       throw new IOException(
           file + " exists, and backups may need it. `flotilla backup key rotate` adds a key to it",
@@ -103,16 +103,16 @@ final class KeyFile {
     }
   }
 
-  static int rotate(Path given) throws IOException {
+  static int rotate(Path keyFile) throws IOException {
     KeysetHandle keys;
     try {
-      KeysetHandle old = parse(given);
+      KeysetHandle old = parse(keyFile);
       var _ = encryption(old);
       keys = withNewPair(KeysetHandle.newBuilder(old));
     } catch (GeneralSecurityException e) {
-      throw notAKey(given);
+      throw invalidKeyFile(keyFile);
     }
-    Path file = given.toRealPath();
+    Path file = keyFile.toRealPath();
     // The temporary file also acts as a lock: a concurrent rotation would lose this rotation's key.
     Path next = file.resolveSibling(file.getFileName() + ".next");
     try {
@@ -125,11 +125,11 @@ final class KeyFile {
     try {
       // Preserve the ownership, because root may rotate a key file that belongs to a service
       // account.
-      PosixFileAttributes was = Files.readAttributes(file, PosixFileAttributes.class);
+      PosixFileAttributes original = Files.readAttributes(file, PosixFileAttributes.class);
       PosixFileAttributeView view = Files.getFileAttributeView(next, PosixFileAttributeView.class);
-      view.setOwner(was.owner());
-      view.setGroup(was.group());
-      Set<PosixFilePermission> modes = new HashSet<>(was.permissions());
+      view.setOwner(original.owner());
+      view.setGroup(original.group());
+      Set<PosixFilePermission> modes = new HashSet<>(original.permissions());
       modes.removeAll(PosixFilePermissions.fromString("------rwx"));
       view.setPermissions(modes);
       Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
@@ -137,7 +137,7 @@ final class KeyFile {
       Files.deleteIfExists(next);
       throw e;
     }
-    syncFolder(file);
+    syncParentDirectory(file);
     return keys.size() / 2;
   }
 
@@ -157,7 +157,7 @@ final class KeyFile {
   private static KeysetHandle parse(Path file) throws IOException, GeneralSecurityException {
     try {
       if (Files.size(file) > MAX_BYTES || Files.isDirectory(file)) {
-        throw notAKey(file);
+        throw invalidKeyFile(file);
       }
       return TinkJsonProtoKeysetFormat.parseKeyset(
           text(Files.readAllBytes(file)),
@@ -197,7 +197,7 @@ final class KeyFile {
     }
   }
 
-  private static void syncFolder(Path file) throws IOException {
+  private static void syncParentDirectory(Path file) throws IOException {
     PrivateFiles.sync(file.toAbsolutePath().resolveSibling("."));
   }
 
@@ -205,7 +205,7 @@ final class KeyFile {
    * Returns the exception for an invalid key file. The cause is omitted because its message may
    * quote key material.
    */
-  private static IOException notAKey(Path file) {
+  private static IOException invalidKeyFile(Path file) {
     return new IOException(file + " is not a key file of flotilla backup key create");
   }
 }

@@ -28,7 +28,8 @@ final class Proxies {
 
   private Proxies() {}
 
-  static ProxyConfiguration toReach(URI server, S3Settings.Route route) throws IOException {
+  static ProxyConfiguration configurationFor(URI server, S3Settings.Route route)
+      throws IOException {
     boolean secure = server.getScheme().equals("https");
     String proxy = secure ? route.httpsProxy() : route.httpProxy();
     ProxyConfiguration.Builder configuration =
@@ -37,11 +38,12 @@ final class Proxies {
             .useSystemPropertyValues(false);
     if (proxy.isEmpty()) {
       // A system property such as https.proxyHost may still configure a proxy.
-      Proxy known = ProxySelector.getDefault().select(server).getFirst();
-      if (known.type() != Proxy.Type.HTTP || !(known.address() instanceof InetSocketAddress at)) {
+      Proxy systemProxy = ProxySelector.getDefault().select(server).getFirst();
+      if (systemProxy.type() != Proxy.Type.HTTP
+          || !(systemProxy.address() instanceof InetSocketAddress address)) {
         return configuration.build();
       }
-      proxy = at.getHostString() + ":" + at.getPort();
+      proxy = address.getHostString() + ":" + address.getPort();
     }
     if (isExempt(server, route.noProxy())) {
       return configuration.build();
@@ -93,10 +95,12 @@ final class Proxies {
     try {
       String[] parts = network.split("/", 2);
       byte[] address = InetAddress.ofLiteral(host).getAddress();
-      byte[] first = InetAddress.ofLiteral(parts[0]).getAddress();
-      int free = parts.length == 1 ? 0 : Byte.SIZE * first.length - Integer.parseInt(parts[1]);
-      return address.length == first.length
-          && new BigInteger(1, address).xor(new BigInteger(1, first)).bitLength() <= free;
+      byte[] networkAddress = InetAddress.ofLiteral(parts[0]).getAddress();
+      int hostBits =
+          parts.length == 1 ? 0 : Byte.SIZE * networkAddress.length - Integer.parseInt(parts[1]);
+      return address.length == networkAddress.length
+          && new BigInteger(1, address).xor(new BigInteger(1, networkAddress)).bitLength()
+              <= hostBits;
     } catch (IllegalArgumentException _) {
       return false; // the host or the entry is not an IP address
     }

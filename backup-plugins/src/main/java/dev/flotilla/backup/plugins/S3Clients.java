@@ -78,10 +78,10 @@ final class S3Clients implements AutoCloseable {
   /**
    * Applies the settings that the S3 and STS clients share.
    *
-   * @param amazonsName the prefix of the AWS host name, used if {@code endpoint} is null
+   * @param awsHostPrefix the prefix of the AWS host name, used if {@code endpoint} is null
    */
   private <B extends AwsClientBuilder<B, ?> & SdkSyncClientBuilder<B, ?>> B configure(
-      B builder, @Nullable URI endpoint, String amazonsName) throws IOException {
+      B builder, @Nullable URI endpoint, String awsHostPrefix) throws IOException {
     Region region = Region.of(settings.region());
     URI server = endpoint;
     if (server == null) {
@@ -89,7 +89,7 @@ final class S3Clients implements AutoCloseable {
       // in a host name.
       server =
           URI.create(
-              "https://%s.%s.amazonaws.com".formatted(amazonsName, region).replace('_', '-'));
+              "https://%s.%s.amazonaws.com".formatted(awsHostPrefix, region).replace('_', '-'));
     } else {
       builder.endpointOverride(server);
     }
@@ -97,9 +97,9 @@ final class S3Clients implements AutoCloseable {
         Apache5HttpClient.builder()
             .connectionTimeout(CONNECT_TIMEOUT)
             .socketTimeout(readTimeout)
-            .proxyConfiguration(Proxies.toReach(server, settings.route()));
-    if (!settings.route().authorities().isEmpty()) {
-      TrustManager[] trusted = authorities(Path.of(settings.route().authorities()));
+            .proxyConfiguration(Proxies.configurationFor(server, settings.route()));
+    if (!settings.route().caBundle().isEmpty()) {
+      TrustManager[] trusted = loadTrustManagers(Path.of(settings.route().caBundle()));
       http.tlsTrustManagersProvider(() -> trusted);
     }
     return builder
@@ -114,12 +114,13 @@ final class S3Clients implements AutoCloseable {
   }
 
   /** Loads a CA bundle. As in the AWS tools, its certificates replace the default trust store. */
-  private static TrustManager[] authorities(Path file) throws IOException {
+  private static TrustManager[] loadTrustManagers(Path file) throws IOException {
     try (InputStream in = TextEncoding.toUtf8(Files.newInputStream(file))) {
       KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
       store.load(null, null);
-      for (Certificate one : CertificateFactory.getInstance("X.509").generateCertificates(in)) {
-        store.setCertificateEntry("authority " + store.size(), one);
+      for (Certificate certificate :
+          CertificateFactory.getInstance("X.509").generateCertificates(in)) {
+        store.setCertificateEntry("authority " + store.size(), certificate);
       }
       if (store.size() == 0) {
         throw new CertificateException("it is empty");
@@ -140,13 +141,14 @@ final class S3Clients implements AutoCloseable {
               key.token() == null
                   ? AwsBasicCredentials.create(key.id(), key.secret())
                   : AwsSessionCredentials.create(key.id(), key.secret(), key.token()));
-      case S3Settings.WebIdentity identity -> role(identity);
+      case S3Settings.WebIdentity identity -> webIdentityCredentials(identity);
       case S3Settings.Role.INSTANCE -> InstanceProfileCredentialsProvider.create();
       case S3Settings.Role.CONTAINER -> ContainerCredentialsProvider.builder().build();
     };
   }
 
-  private AwsCredentialsProvider role(S3Settings.WebIdentity identity) throws IOException {
+  private AwsCredentialsProvider webIdentityCredentials(S3Settings.WebIdentity identity)
+      throws IOException {
     StsClient sts =
         configure(StsClient.builder(), identity.endpoint(), "sts")
             .credentialsProvider(AnonymousCredentialsProvider.create())
@@ -158,7 +160,7 @@ final class S3Clients implements AutoCloseable {
             AssumeRoleWithWebIdentityRequest.builder()
                 .roleArn(identity.role())
                 .roleSessionName(identity.session())
-                .webIdentityToken(token(Path.of(identity.tokenFile())))
+                .webIdentityToken(readToken(Path.of(identity.tokenFile())))
                 .build())
         .build();
   }
@@ -166,7 +168,7 @@ final class S3Clients implements AutoCloseable {
   /**
    * Reads the web identity token. Called for each renewal, because the platform rotates the token.
    */
-  private static String token(Path file) {
+  private static String readToken(Path file) {
     try {
       return Files.readString(file, StandardCharsets.ISO_8859_1).strip();
     } catch (IOException e) {

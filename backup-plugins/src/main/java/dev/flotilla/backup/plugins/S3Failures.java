@@ -33,7 +33,7 @@ final class S3Failures {
    * The error codes that are retryable even if their HTTP status indicates a client error.
    * Throttling codes are omitted because the SDK recognizes them.
    */
-  private static final Set<String> PASSING =
+  private static final Set<String> TRANSIENT_CODES =
       Set.of(
           "RequestTimeout",
           "OperationAborted",
@@ -57,14 +57,16 @@ final class S3Failures {
         : Objects.requireNonNullElse(e.awsErrorDetails().errorCode(), "");
   }
 
-  private static String text(AwsServiceException e) {
+  private static String errorMessage(AwsServiceException e) {
     return e.awsErrorDetails() == null
         ? ""
         : Objects.requireNonNullElse(e.awsErrorDetails().errorMessage(), "");
   }
 
-  private static boolean mentions(AwsServiceException e, String words) {
-    return (code(e) + " " + text(e)).toLowerCase(Locale.ROOT).matches("(?s).*(" + words + ").*");
+  private static boolean mentions(AwsServiceException e, String regex) {
+    return (code(e) + " " + errorMessage(e))
+        .toLowerCase(Locale.ROOT)
+        .matches("(?s).*(" + regex + ").*");
   }
 
   /** Returns whether the credentials are valid but lack a permission. */
@@ -93,26 +95,27 @@ final class S3Failures {
   }
 
   static String describe(AwsServiceException e) {
-    String who = e instanceof S3Exception ? "the server" : "the token service";
+    String service = e instanceof S3Exception ? "the server" : "the token service";
     return code(e).isEmpty()
-        ? who + " answers with status " + e.statusCode()
-        : who + " answers " + code(e) + ": " + text(e).replaceFirst("\\.$", "");
+        ? service + " answers with status " + e.statusCode()
+        : service + " answers " + code(e) + ": " + errorMessage(e).replaceFirst("\\.$", "");
   }
 
   /**
    * Translates an SDK exception.
    *
-   * @param reached whether the server has ever responded, which shows that its address is correct
+   * @param hasResponded whether the server has ever responded, which shows that its address is
+   *     correct
    */
-  static IOException of(RuntimeException failure, boolean reached) {
+  static IOException of(RuntimeException failure, boolean hasResponded) {
     return causes(failure)
         .filter(AwsServiceException.class::isInstance)
         .findFirst()
-        .map(answer -> ofAnswer((AwsServiceException) answer, reached))
-        .orElseGet(() -> ofConnection(failure, reached));
+        .map(response -> fromResponse((AwsServiceException) response, hasResponded))
+        .orElseGet(() -> fromConnectionFailure(failure, hasResponded));
   }
 
-  private static IOException ofAnswer(AwsServiceException e, boolean reached) {
+  private static IOException fromResponse(AwsServiceException e, boolean hasResponded) {
     int status = e.statusCode();
     String message = describe(e);
     if (isFull(e)) {
@@ -122,13 +125,13 @@ final class S3Failures {
     if ((status >= 500 && status != 501)
         || status == 408
         || e.isThrottlingException()
-        || PASSING.contains(code(e))
-        || (status == 404 && code(e).isEmpty() && reached)) {
-      return new TargetException(Kind.PASSING, message, e);
+        || TRANSIENT_CODES.contains(code(e))
+        || (status == 404 && code(e).isEmpty() && hasResponded)) {
+      return new TargetException(Kind.TRANSIENT, message, e);
     }
     if (e.isClockSkewException()) {
       // A retry may succeed, because the SDK signs the next attempt with the server's time.
-      return new TargetException(Kind.UNREACHED, message + ". Check this machine's clock", e);
+      return new TargetException(Kind.NEVER_REACHED, message + ". Check this machine's clock", e);
     }
     if (status == 407) {
       return new IOException("the proxy asks for another user or password (status 407)", e);
@@ -166,50 +169,51 @@ final class S3Failures {
     };
   }
 
-  private static IOException ofConnection(RuntimeException failure, boolean reached) {
-    Throwable last = causes(failure).toList().getLast();
+  private static IOException fromConnectionFailure(RuntimeException failure, boolean hasResponded) {
+    Throwable rootCause = causes(failure).toList().getLast();
     String message =
-        last instanceof UnknownHostException
-            ? "unknown host " + last.getMessage()
-            : Objects.requireNonNullElse(last.getMessage(), last.getClass().getSimpleName());
-    if (has(failure, ApiCallAttemptTimeoutException.class)) {
-      return new TargetException(Kind.PASSING, "the server has stalled", failure);
+        rootCause instanceof UnknownHostException
+            ? "unknown host " + rootCause.getMessage()
+            : Objects.requireNonNullElse(
+                rootCause.getMessage(), rootCause.getClass().getSimpleName());
+    if (hasCause(failure, ApiCallAttemptTimeoutException.class)) {
+      return new TargetException(Kind.TRANSIENT, "the server has stalled", failure);
     }
-    if (has(failure, CertificateException.class)) {
+    if (hasCause(failure, CertificateException.class)) {
       return new IOException(
           "the server's certificate is not trusted: %s. Name the file of its authority in AWS_CA_BUNDLE"
               .formatted(message),
           failure);
     }
-    if (has(failure, FileSystemException.class)) {
+    if (hasCause(failure, FileSystemException.class)) {
       return new IOException("the file " + message + " cannot be read", failure);
     }
-    if (has(failure, RetryableException.class)) {
-      return new TargetException(Kind.PASSING, message, failure);
+    if (hasCause(failure, RetryableException.class)) {
+      return new TargetException(Kind.TRANSIENT, message, failure);
     }
-    if (!has(failure, IOException.class)) {
+    if (!hasCause(failure, IOException.class)) {
       return new IOException(message, failure);
     }
     boolean unreachable =
-        has(failure, UnknownHostException.class)
-            || has(failure, ConnectException.class)
-            || has(failure, ConnectTimeoutException.class)
-            || has(failure, NoRouteToHostException.class)
+        hasCause(failure, UnknownHostException.class)
+            || hasCause(failure, ConnectException.class)
+            || hasCause(failure, ConnectTimeoutException.class)
+            || hasCause(failure, NoRouteToHostException.class)
             || message.matches("(?is).*(connect timed out|unreachable).*")
-            || (has(failure, SSLException.class)
-                && !has(failure, SocketException.class)
-                && !has(failure, SocketTimeoutException.class));
-    if (!unreachable && has(failure, SocketTimeoutException.class)) {
+            || (hasCause(failure, SSLException.class)
+                && !hasCause(failure, SocketException.class)
+                && !hasCause(failure, SocketTimeoutException.class));
+    if (!unreachable && hasCause(failure, SocketTimeoutException.class)) {
       message = "the server takes the connection, but does not answer";
     }
-    if (!reached) {
+    if (!hasResponded) {
       message += ". Check that the server runs, and --s3-endpoint, --s3-region and any proxy";
     }
     return new TargetException(
-        unreachable && !reached ? Kind.UNREACHED : Kind.PASSING, message, failure);
+        unreachable && !hasResponded ? Kind.NEVER_REACHED : Kind.TRANSIENT, message, failure);
   }
 
-  private static boolean has(Throwable failure, Class<? extends Throwable> kind) {
+  private static boolean hasCause(Throwable failure, Class<? extends Throwable> kind) {
     return causes(failure).anyMatch(kind::isInstance);
   }
 

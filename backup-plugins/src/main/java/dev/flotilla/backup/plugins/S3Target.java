@@ -38,21 +38,21 @@ import software.amazon.awssdk.services.s3.model.S3Object;
  */
 final class S3Target implements Target {
   private static final Duration READ_TIMEOUT = Duration.ofSeconds(30);
-  private static final int ATTEMPTS_AT_A_PAGE = 4;
+  private static final int MAX_PAGE_ATTEMPTS = 4;
 
   /** The minimum age at which Intelligent-Tiering moves an object to an archive tier. */
-  private static final Duration TIERING_AGE = Duration.ofDays(90);
+  private static final Duration MIN_ARCHIVE_TIER_AGE = Duration.ofDays(90);
 
   private final S3Clients clients;
   private final S3Client client;
   private final S3Settings settings;
-  private volatile boolean reached;
+  private volatile boolean hasResponded;
 
   /**
    * Whether the last put needed {@code If-None-Match}, which a bucket policy can require in order
    * to forbid overwrites.
    */
-  private volatile boolean conditional;
+  private volatile boolean needsConditionalPut;
 
   private S3Target(S3Clients clients, S3Settings settings) {
     this.clients = clients;
@@ -76,25 +76,25 @@ final class S3Target implements Target {
   public void put(String name, byte[] content) throws IOException {
     var _ =
         call(() -> {
-          boolean first = conditional;
-          Optional<S3Exception> refusal = send(name, content, first);
+          boolean triedConditional = needsConditionalPut;
+          Optional<S3Exception> refusal = tryPut(name, content, triedConditional);
           if (refusal.isEmpty()) {
             return true;
           }
           S3Exception e = refusal.get();
-          if (first ? e.statusCode() == 412 : S3Failures.isDenied(e)) {
-            Optional<S3Exception> second = send(name, content, !first);
-            if (second.isEmpty()) {
-              conditional = !first;
+          if (triedConditional ? e.statusCode() == 412 : S3Failures.isDenied(e)) {
+            Optional<S3Exception> secondRefusal = tryPut(name, content, !triedConditional);
+            if (secondRefusal.isEmpty()) {
+              needsConditionalPut = !triedConditional;
               return true;
             }
-            e = first ? second.get() : e;
+            e = triedConditional ? secondRefusal.get() : e;
           }
           if (S3Failures.isLocked(e) || has(name)) {
             throw new TargetException(
                 Kind.PROTECTED, S3Failures.describe(e) + ". The object may not be replaced", e);
           }
-          throw new IOException(lacks(e, "s3:PutObject") + sseAdvice(), e);
+          throw new IOException(missingPermissionMessage(e, "s3:PutObject") + sseAdvice(), e);
         });
   }
 
@@ -112,7 +112,7 @@ final class S3Target implements Target {
    * Uploads an object. Returns the error if a permission or a bucket rule forbids the put, or if
    * the server does not implement conditional puts.
    */
-  private Optional<S3Exception> send(String name, byte[] content, boolean onlyIfAbsent) {
+  private Optional<S3Exception> tryPut(String name, byte[] content, boolean onlyIfAbsent) {
     S3Settings.ServerSideEncryption sse = settings.sse();
     try {
       client.putObject(
@@ -149,12 +149,12 @@ final class S3Target implements Target {
     }
   }
 
-  private static String lacks(S3Exception denial, String right) {
+  private static String missingPermissionMessage(S3Exception denial, String permission) {
     return S3Failures.describe(denial)
         + (S3Failures.concernsKms(denial)
             ? ". This needs the rights kms:GenerateDataKey and kms:Decrypt for the key, besides "
             : ". This needs the right ")
-        + right;
+        + permission;
   }
 
   @Override
@@ -167,15 +167,15 @@ final class S3Target implements Target {
                 (response, body) -> read(name, response.contentLength(), body)));
       } catch (S3Exception e) {
         if (S3Failures.code(e).equals("InvalidObjectState")) {
-          throw archived(name, e);
+          throw archivedException(name, e);
         }
         // If the list permission is limited to a prefix, S3 reports a missing object as access
         // denied.
-        if (isAbsence(name, e) || (S3Failures.isDenied(e) && listed(name).isEmpty())) {
+        if (isNotFound(name, e) || (S3Failures.isDenied(e) && findInListing(name).isEmpty())) {
           return Optional.empty();
         }
         if (S3Failures.isDenied(e)) {
-          throw new IOException(lacks(e, "s3:GetObject"), e);
+          throw new IOException(missingPermissionMessage(e, "s3:GetObject"), e);
         }
         throw e;
       }
@@ -186,19 +186,20 @@ final class S3Target implements Target {
    * Returns whether the error means that the object does not exist. A 404 without {@code NoSuchKey}
    * is confirmed by a listing, because it may come from a proxy whose backend is down.
    */
-  private boolean isAbsence(String name, S3Exception e) throws IOException {
+  private boolean isNotFound(String name, S3Exception e) throws IOException {
     String code = S3Failures.code(e);
     return e.statusCode() == 404
-        && (code.equals("NoSuchKey") || (!code.equals("NoSuchBucket") && listed(name).isEmpty()));
+        && (code.equals("NoSuchKey")
+            || (!code.equals("NoSuchBucket") && findInListing(name).isEmpty()));
   }
 
-  private TargetException archived(String name, S3Exception e) throws IOException {
+  private TargetException archivedException(String name, S3Exception e) throws IOException {
     return new TargetException(
         Kind.ARCHIVED,
         "%s. It is in the storage class %s, so have the service restore it first"
             .formatted(
                 S3Failures.describe(e),
-                listed(name).map(S3Object::storageClassAsString).orElse("of an archive")),
+                findInListing(name).map(S3Object::storageClassAsString).orElse("of an archive")),
         e);
   }
 
@@ -230,7 +231,7 @@ final class S3Target implements Target {
         var _ = head(key(name));
         return true;
       } catch (S3Exception _) {
-        return listed(name).isPresent();
+        return findInListing(name).isPresent();
       }
     });
   }
@@ -239,22 +240,22 @@ final class S3Target implements Target {
     return client.headObject(request -> request.bucket(settings.bucket()).key(key));
   }
 
-  private Optional<S3Object> listed(String name) throws IOException {
-    return page(request -> request.prefix(key(name)).maxKeys(1)).contents().stream()
+  private Optional<S3Object> findInListing(String name) throws IOException {
+    return fetchPage(request -> request.prefix(key(name)).maxKeys(1)).contents().stream()
         .filter(object -> object.key().equals(key(name)))
         .findFirst();
   }
 
   @Override
-  public List<Listed> list(String folder) throws IOException {
-    List<Listed> objects = objects(request -> request.prefix(key(folder)));
-    if (objects.stream().noneMatch(Listed::isArchived)) {
+  public List<ObjectInfo> list(String prefix) throws IOException {
+    List<ObjectInfo> objects = listObjects(request -> request.prefix(key(prefix)));
+    if (objects.stream().noneMatch(ObjectInfo::isArchived)) {
       return objects;
     }
     try {
-      return objects(request ->
+      return listObjects(request ->
           request
-              .prefix(key(folder))
+              .prefix(key(prefix))
               .optionalObjectAttributes(OptionalObjectAttributes.RESTORE_STATUS));
     } catch (IOException e) {
       if (e instanceof TargetException) {
@@ -264,20 +265,22 @@ final class S3Target implements Target {
     }
   }
 
-  private List<Listed> objects(Consumer<ListObjectsV2Request.Builder> query) throws IOException {
-    List<Listed> objects = new ArrayList<>();
-    for (ListObjectsV2Response page : pages(query)) {
+  private List<ObjectInfo> listObjects(Consumer<ListObjectsV2Request.Builder> query)
+      throws IOException {
+    List<ObjectInfo> objects = new ArrayList<>();
+    for (ListObjectsV2Response page : fetchPages(query)) {
       for (S3Object object : page.contents()) {
         String name = name(object.key());
         if (!object.key().endsWith("/") && !ForeignFiles.includes(name)) {
-          boolean thawed =
+          boolean temporarilyRestored =
               object.restoreStatus() != null
                   && Boolean.FALSE.equals(object.restoreStatus().isRestoreInProgress());
-          objects.add(new Listed(name, object.size(), archiveClass(object), thawed));
+          objects.add(
+              new ObjectInfo(name, object.size(), archiveClass(object), temporarilyRestored));
         }
       }
     }
-    objects.sort(Comparator.comparing(Listed::name));
+    objects.sort(Comparator.comparing(ObjectInfo::name));
     return objects;
   }
 
@@ -288,7 +291,7 @@ final class S3Target implements Target {
           case "GLACIER", "DEEP_ARCHIVE" -> true;
           case "INTELLIGENT_TIERING" ->
               object.lastModified() != null
-                  && object.lastModified().plus(TIERING_AGE).isBefore(Instant.now())
+                  && object.lastModified().plus(MIN_ARCHIVE_TIER_AGE).isBefore(Instant.now())
                   && call(() -> isInArchiveTier(object.key()));
           default -> false;
         };
@@ -307,26 +310,26 @@ final class S3Target implements Target {
   }
 
   @Override
-  public List<String> folders() throws IOException {
-    return pages(request -> request.prefix(settings.prefix()).delimiter("/")).stream()
+  public List<String> directories() throws IOException {
+    return fetchPages(request -> request.prefix(settings.prefix()).delimiter("/")).stream()
         .flatMap(page -> page.commonPrefixes().stream())
-        .map(folder -> name(folder.prefix()))
+        .map(prefix -> name(prefix.prefix()))
         .filter(name -> !name.isEmpty() && !ForeignFiles.includes(name))
         .map(name -> name.replace("/", ""))
         .sorted()
         .toList();
   }
 
-  private List<ListObjectsV2Response> pages(Consumer<ListObjectsV2Request.Builder> query)
+  private List<ListObjectsV2Response> fetchPages(Consumer<ListObjectsV2Request.Builder> query)
       throws IOException {
-    List<ListObjectsV2Response> pages = new ArrayList<>(List.of(page(query)));
+    List<ListObjectsV2Response> pages = new ArrayList<>(List.of(fetchPage(query)));
     Set<String> tokens = new HashSet<>();
     while (Boolean.TRUE.equals(pages.getLast().isTruncated())) {
       String token = pages.getLast().nextContinuationToken();
       if (token == null || !tokens.add(token)) {
         throw new IOException("the server does not continue a long listing (ListObjectsV2)");
       }
-      pages.add(laterPage(query.andThen(request -> request.continuationToken(token))));
+      pages.add(fetchPageWithRetries(query.andThen(request -> request.continuationToken(token))));
     }
     return pages;
   }
@@ -335,20 +338,20 @@ final class S3Target implements Target {
    * Fetches a continuation page, with retries. If every error restarted the listing, a long listing
    * would never finish.
    */
-  private ListObjectsV2Response laterPage(Consumer<ListObjectsV2Request.Builder> query)
+  private ListObjectsV2Response fetchPageWithRetries(Consumer<ListObjectsV2Request.Builder> query)
       throws IOException {
     for (int attempt = 1; ; attempt++) {
       try {
-        return page(query);
+        return fetchPage(query);
       } catch (TargetException e) {
-        if (attempt == ATTEMPTS_AT_A_PAGE) {
+        if (attempt == MAX_PAGE_ATTEMPTS) {
           throw e;
         }
       }
     }
   }
 
-  private ListObjectsV2Response page(Consumer<ListObjectsV2Request.Builder> query)
+  private ListObjectsV2Response fetchPage(Consumer<ListObjectsV2Request.Builder> query)
       throws IOException {
     return call(() -> {
       ListObjectsV2Response page;
@@ -356,7 +359,8 @@ final class S3Target implements Target {
         page = client.listObjectsV2(query.andThen(request -> request.bucket(settings.bucket())));
       } catch (S3Exception e) {
         if (S3Failures.isDenied(e)) {
-          throw new IOException(lacks(e, "s3:ListBucket for the prefix " + key("*")), e);
+          throw new IOException(
+              missingPermissionMessage(e, "s3:ListBucket for the prefix " + key("*")), e);
         }
         if (S3Failures.code(e).equals("NoSuchKey")) {
           throw new IOException(
@@ -390,9 +394,10 @@ final class S3Target implements Target {
               throw new TargetException(Kind.PROTECTED, S3Failures.describe(e), e);
             }
             if (S3Failures.isDenied(e)) {
-              throw new TargetException(Kind.PROTECTED, lacks(e, "s3:DeleteObject"), e);
+              throw new TargetException(
+                  Kind.PROTECTED, missingPermissionMessage(e, "s3:DeleteObject"), e);
             }
-            if (!isAbsence(name, e)) {
+            if (!isNotFound(name, e)) {
               throw e;
             }
           }
@@ -414,7 +419,7 @@ final class S3Target implements Target {
   }
 
   @Override
-  public String place() {
+  public String canonicalLocation() {
     return location() + (settings.endpoint() == null ? "" : " at " + settings.endpoint());
   }
 
@@ -430,10 +435,10 @@ final class S3Target implements Target {
   private <R> R call(Call<R> request) throws IOException {
     try {
       R result = request.run();
-      reached = true;
+      hasResponded = true;
       return result;
     } catch (SdkException | UncheckedIOException | IllegalArgumentException e) {
-      throw S3Failures.of(e, reached);
+      throw S3Failures.of(e, hasResponded);
     }
   }
 }

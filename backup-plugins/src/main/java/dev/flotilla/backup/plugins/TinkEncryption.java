@@ -23,11 +23,11 @@ final class TinkEncryption implements Encryption {
   private static final int TAG_BYTES = 16;
 
   private final StreamingAead aead;
-  private final PrfSet names;
+  private final PrfSet namePrf;
 
-  TinkEncryption(StreamingAead aead, PrfSet names) {
+  TinkEncryption(StreamingAead aead, PrfSet namePrf) {
     this.aead = aead;
-    this.names = names;
+    this.namePrf = namePrf;
   }
 
   @Override
@@ -69,7 +69,7 @@ final class TinkEncryption implements Encryption {
   @Override
   public byte[] keyedHash(byte[] sha256) {
     try {
-      return names.computePrimary(sha256, HASH_BYTES);
+      return namePrf.computePrimary(sha256, HASH_BYTES);
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("HMAC-SHA256 takes any input", e);
     }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.flotilla.backup.archive.ParallelWork;
-import dev.flotilla.backup.storage.FolderTarget;
+import dev.flotilla.backup.storage.DirectoryTarget;
 import dev.flotilla.backup.storage.Target;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -25,7 +25,7 @@ final class FolderTargetTest extends TargetContract {
 
   @Override
   Target target() {
-    return new FolderTarget(temp.resolve("new/backups"));
+    return new DirectoryTarget(temp.resolve("new/backups"));
   }
 
   @Test
@@ -43,10 +43,10 @@ final class FolderTargetTest extends TargetContract {
   @Test
   void aKilledWriteIsListedAndCanBeRepeated() throws IOException {
     target().put("g/a", new byte[1]);
-    Files.write(temp.resolve("new/backups/g/b" + FolderTarget.UNFINISHED), new byte[5]);
-    assertThat(target().list("g/")).map(Target.Listed::name).containsExactly("g/a", "g/b.tmp");
+    Files.write(temp.resolve("new/backups/g/b" + DirectoryTarget.TEMP_SUFFIX), new byte[5]);
+    assertThat(target().list("g/")).map(Target.ObjectInfo::name).containsExactly("g/a", "g/b.tmp");
     target().put("g/b", new byte[2]);
-    assertThat(target().list("g/")).map(Target.Listed::name).containsExactly("g/a", "g/b");
+    assertThat(target().list("g/")).map(Target.ObjectInfo::name).containsExactly("g/a", "g/b");
   }
 
   /** As the threads of pruning do, and the service's two tasks in the spool. */
@@ -117,7 +117,7 @@ final class FolderTargetTest extends TargetContract {
     target.put("g/objects/a", new byte[1]);
     Path link = temp.resolve("new/backups/g/objects");
     Files.createSymbolicLink(link, Files.move(link, temp.resolve("other disk")));
-    assertThat(target.list("g/")).containsExactly(new Target.Listed("g/objects/a", 1));
+    assertThat(target.list("g/")).containsExactly(new Target.ObjectInfo("g/objects/a", 1));
     target.delete("g/objects/a");
     assertThat(link).isSymbolicLink();
     Files.delete(temp.resolve("other disk"));
@@ -127,7 +127,7 @@ final class FolderTargetTest extends TargetContract {
   @Test
   void thePlaceIsTheSameThroughALinkAndBeforeTheFolderExists() throws IOException {
     Path link = Files.createSymbolicLink(temp.resolve("link"), temp);
-    assertThat(new FolderTarget(link.resolve("a/b")).place())
+    assertThat(new DirectoryTarget(link.resolve("a/b")).canonicalLocation())
         .isEqualTo(temp.toRealPath().resolve("a/b").toString());
   }
 
@@ -139,13 +139,13 @@ final class FolderTargetTest extends TargetContract {
       Files.createDirectories(file.getParent());
       Files.createFile(file);
     }
-    assertThat(target().list("")).map(Target.Listed::name).containsExactly("g/a");
-    assertThat(target().folders()).containsExactly("g");
+    assertThat(target().list("")).map(Target.ObjectInfo::name).containsExactly("g/a");
+    assertThat(target().directories()).containsExactly("g");
   }
 
   @Test
   void aFileIsNoTarget() throws IOException {
-    Target file = new FolderTarget(Files.createFile(temp.resolve("file")));
-    assertThatThrownBy(file::folders).hasMessageContaining("not a folder");
+    Target file = new DirectoryTarget(Files.createFile(temp.resolve("file")));
+    assertThatThrownBy(file::directories).hasMessageContaining("not a folder");
   }
 }

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.flotilla.backup.format.Encryption;
 import dev.flotilla.backup.format.ObjectStore;
-import dev.flotilla.backup.storage.FolderTarget;
+import dev.flotilla.backup.storage.DirectoryTarget;
 import dev.flotilla.backup.storage.MemoryTarget;
 import java.io.IOException;
 import java.nio.charset.Charset;
@@ -106,7 +106,7 @@ final class KeyFileTest {
     Path recorded = Path.of("src/test/resources/encrypted-0.3.0");
     ObjectStore store =
         new ObjectStore(
-            new FolderTarget(recorded), KeyFile.read(recorded.resolve("test-key.json")));
+            new DirectoryTarget(recorded), KeyFile.read(recorded.resolve("test-key.json")));
     assertThat(store.get("object")).asString(UTF_8).isEqualTo("written by release 0.3.0");
     assertThat(store.reference(new byte[0]).getName())
         .isEqualTo("450adfe56e2790569bccd453f8d7b7b848700894933517e019fb401f2a95a3fa");

@@ -97,16 +97,16 @@ final class S3RouteTest {
     try (MockS3 s3 = new MockS3()) {
       Login role = new S3Settings.WebIdentity("arn:role", "s", token.toString(), s3.endpoint());
       try (Target target = S3Target.open(settings(s3, role, DIRECT))) {
-        assertThatThrownBy(target::folders).hasMessageContaining(token + " cannot be read");
+        assertThatThrownBy(target::directories).hasMessageContaining(token + " cannot be read");
         Files.writeString(token, "first\n");
         s3.fault = _ -> Answer.DENIED;
-        assertThatThrownBy(target::folders)
+        assertThatThrownBy(target::directories)
             .hasMessageStartingWith("the token service answers AccessDenied");
         s3.fault = _ -> null;
         s3.roleLifetime = Duration.ofSeconds(30);
-        assertThat(target.folders()).isEmpty();
+        assertThat(target.directories()).isEmpty();
         Files.writeString(token, "second");
-        assertThat(target.folders()).isEmpty();
+        assertThat(target.directories()).isEmpty();
       }
       assertThat(s3.keysOf("STS")).contains("first").endsWith("second");
       assertThat(s3.requests.getLast().headers().getFirst("Authorization"))
@@ -127,7 +127,7 @@ final class S3RouteTest {
           .hasMessageContainingAll("does not answer", "--s3-endpoint")
           .isInstanceOfSatisfying(
               TargetException.class,
-              e -> assertThat(e.kind()).isEqualTo(TargetException.Kind.PASSING));
+              e -> assertThat(e.kind()).isEqualTo(TargetException.Kind.TRANSIENT));
     }
   }
 }

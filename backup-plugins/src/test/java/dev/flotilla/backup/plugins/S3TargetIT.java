@@ -73,18 +73,18 @@ final class S3TargetIT extends TargetContract {
                 return name;
               },
               (_, _) -> {});
-      assertThat(target.list("g/")).map(Target.Listed::name).isEqualTo(names);
+      assertThat(target.list("g/")).map(Target.ObjectInfo::name).isEqualTo(names);
     }
   }
 
   @Test
   void aWrongSecretOrBucketIsNamed() throws IOException {
     try (Target target = open(server.endpoint(), SeaweedServer.BUCKET, "wrong")) {
-      assertThatThrownBy(target::folders).hasMessageContaining("SignatureDoesNotMatch");
+      assertThatThrownBy(target::directories).hasMessageContaining("SignatureDoesNotMatch");
       assertThatThrownBy(() -> target.put("g/a", new byte[1])).isInstanceOf(IOException.class);
     }
     try (Target target = open(server.endpoint(), "absent", SeaweedServer.SECRET_KEY)) {
-      assertThatThrownBy(target::folders).hasMessageContaining("NoSuchBucket");
+      assertThatThrownBy(target::directories).hasMessageContaining("NoSuchBucket");
     }
   }
 

@@ -103,7 +103,7 @@ final class S3TargetTest {
     for (Service service : Service.values()) {
       answers.add(service.busy);
     }
-    assertThat(store.folders()).isEmpty();
+    assertThat(store.directories()).isEmpty();
     for (Answer answer : answers) {
       failNext(4, answer);
       store.put("g/a", CONTENT);
@@ -152,7 +152,7 @@ final class S3TargetTest {
     assertThat(S3Failures.of(RetryableException.create("The checksum differs."), true))
         .isInstanceOfSatisfying(
             TargetException.class,
-            e -> assertThat(e.kind()).isEqualTo(TargetException.Kind.PASSING));
+            e -> assertThat(e.kind()).isEqualTo(TargetException.Kind.TRANSIENT));
   }
 
   @Test
@@ -182,7 +182,7 @@ final class S3TargetTest {
   @Test
   void aRetryEndsWithTheWritersLease() {
     s3.fault = _ -> Answer.INTERNAL;
-    ObjectStore.Permit lease =
+    ObjectStore.LeaseCheck lease =
         () -> {
           if (waited.toSeconds() >= 1) {
             throw new SourceException(SourceException.Reason.LEASE_LOST, "lost");
@@ -194,11 +194,11 @@ final class S3TargetTest {
 
   @Test
   void aServerIsWaitedForOnlyIfItHasAnsweredBefore() throws IOException {
-    assertThat(store.folders()).isEmpty();
+    assertThat(store.directories()).isEmpty();
     s3.close();
-    assertThatThrownBy(open(s3.endpoint())::folders).hasMessageContaining("Connection refused");
+    assertThatThrownBy(open(s3.endpoint())::directories).hasMessageContaining("Connection refused");
     assertThat(waited).isLessThan(Duration.ofSeconds(1));
-    assertThatThrownBy(store::folders).hasMessageContaining("Connection refused");
+    assertThatThrownBy(store::directories).hasMessageContaining("Connection refused");
     assertThat(waited).isGreaterThan(Duration.ofMinutes(5));
   }
 
@@ -268,13 +268,13 @@ final class S3TargetTest {
         "AWS_SESSION_TOKEN",
         "--s3-credentials");
     s3.fault = _ -> new Answer(400, "InvalidToken", "The provided token is malformed.");
-    assertFails(store::folders, Reason.UNAVAILABLE, "AWS_SESSION_TOKEN");
+    assertFails(store::directories, Reason.UNAVAILABLE, "AWS_SESSION_TOKEN");
     s3.fault = _ -> new Answer(403, "InvalidAccessKeyId", "No such key id.");
-    assertFails(store::folders, Reason.UNAVAILABLE, "AWS_ACCESS_KEY_ID", "--s3-endpoint");
+    assertFails(store::directories, Reason.UNAVAILABLE, "AWS_ACCESS_KEY_ID", "--s3-endpoint");
     s3.fault = _ -> new Answer(403, "SignatureDoesNotMatch", "Check your key.");
-    assertFails(store::folders, Reason.UNAVAILABLE, "AWS_SECRET_ACCESS_KEY");
+    assertFails(store::directories, Reason.UNAVAILABLE, "AWS_SECRET_ACCESS_KEY");
     s3.fault = _ -> new Answer(404, "NoSuchBucket", "The specified bucket does not exist");
-    assertFails(store::folders, Reason.UNAVAILABLE, "Create the bucket");
+    assertFails(store::directories, Reason.UNAVAILABLE, "Create the bucket");
     assertThat(waited).isZero();
   }
 
@@ -350,7 +350,7 @@ final class S3TargetTest {
   @Test
   void aWebPageIsNotTakenForAnEmptyBucket() {
     s3.fault = _ -> new Answer(200, "", "<html><body>Sign in</body></html>");
-    assertThatThrownBy(store::folders).hasMessageContaining("web page");
+    assertThatThrownBy(store::directories).hasMessageContaining("web page");
   }
 
   @Test
@@ -359,12 +359,12 @@ final class S3TargetTest {
         List.of("", "g/", "g/log_$folder$", "g/.DS_Store", "g/@eaDir/a", "/x", "g/a")) {
       s3.objects.put("db/" + key, new byte[0]);
     }
-    assertThat(store.list("")).map(Target.Listed::name).containsExactly("g/a");
-    assertThat(store.folders()).containsExactly("g");
+    assertThat(store.list("")).map(Target.ObjectInfo::name).containsExactly("g/a");
+    assertThat(store.directories()).containsExactly("g");
   }
 
   @Test
   void thePlaceNamesTheServer() {
-    assertThat(store.place()).isEqualTo("s3://acme/db at " + s3.endpoint());
+    assertThat(store.canonicalLocation()).isEqualTo("s3://acme/db at " + s3.endpoint());
   }
 }

@@ -30,7 +30,7 @@ abstract class TargetContract {
       target.delete("g/a");
       target.delete("never/there");
       assertThat(target.get("g/a")).isEmpty();
-      assertThat(target.list("")).containsExactly(new Target.Listed("g/empty", 0));
+      assertThat(target.list("")).containsExactly(new Target.ObjectInfo("g/empty", 0));
     }
   }
 
@@ -38,17 +38,17 @@ abstract class TargetContract {
   void listsAFolderAtEveryDepthInOrder() throws IOException {
     try (Target target = target()) {
       assertThat(target.list("")).isEmpty();
-      assertThat(target.folders()).isEmpty();
+      assertThat(target.directories()).isEmpty();
       for (String name :
           List.of("g/log/c/2", "gg/x", "g/inventory", "g/log/c/1", "top", "g/log-b")) {
         target.put(name, new byte[name.length()]);
       }
       assertThat(target.list("g/"))
-          .map(Target.Listed::name)
+          .map(Target.ObjectInfo::name)
           .containsExactly("g/inventory", "g/log-b", "g/log/c/1", "g/log/c/2");
-      assertThat(target.list("g/log/")).map(Target.Listed::size).containsExactly(9L, 9L);
+      assertThat(target.list("g/log/")).map(Target.ObjectInfo::size).containsExactly(9L, 9L);
       assertThat(target.list("h/")).isEmpty();
-      assertThat(target.folders()).containsExactly("g", "gg");
+      assertThat(target.directories()).containsExactly("g", "gg");
     }
   }
 

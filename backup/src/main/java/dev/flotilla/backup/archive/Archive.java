@@ -39,7 +39,7 @@ public final class Archive {
     void accept(ArchivedEntries entries) throws IOException;
   }
 
-  private static final int FOLDERS_SHOWN = 5;
+  private static final int MAX_DIRECTORIES_SHOWN = 5;
 
   private final ObjectStore store;
   private final ParallelWork work;
@@ -62,7 +62,7 @@ public final class Archive {
    * key.
    */
   public SortedSet<String> generationNames() throws ArchiveException {
-    SortedSet<String> names = new TreeSet<>(store.folders());
+    SortedSet<String> names = new TreeSet<>(store.directories());
     names.removeIf(name -> !ObjectNames.GENERATION.matcher(name).matches());
     return names;
   }
@@ -71,15 +71,15 @@ public final class Archive {
    * Returns a hint for a location without backups, if it has subdirectories that the operator may
    * have meant.
    */
-  public Optional<String> otherFolders() throws ArchiveException {
+  public Optional<String> subdirectoryHint() throws ArchiveException {
     List<String> names =
-        store.folders().stream()
+        store.directories().stream()
             .filter(ObjectNames.GENERATION.asMatchPredicate().negate())
             .toList();
     if (names.isEmpty()) {
       return Optional.empty();
     }
-    int shown = Math.min(names.size(), FOLDERS_SHOWN);
+    int shown = Math.min(names.size(), MAX_DIRECTORIES_SHOWN);
     return Optional.of(
         "If the backups are in one of its folders, add its name to the target: "
             + String.join(", ", names.subList(0, shown))
@@ -94,16 +94,16 @@ public final class Archive {
   /**
    * Reads one generation or all of them.
    *
-   * @param only the name of the generation to read, which must exist, or null for all
+   * @param onlyName the name of the generation to read, which must exist, or null for all
    */
-  public List<Generation> generations(@Nullable String only) throws ArchiveException {
+  public List<Generation> generations(@Nullable String onlyName) throws ArchiveException {
     SortedSet<String> names = generationNames();
-    if (only != null) {
-      if (!names.contains(only)) {
+    if (onlyName != null) {
+      if (!names.contains(onlyName)) {
         throw ArchiveException.refused(
-            "%s has no generation %s, but has %s".formatted(store.location(), only, names));
+            "%s has no generation %s, but has %s".formatted(store.location(), onlyName, names));
       }
-      return List.of(generation(only));
+      return List.of(generation(onlyName));
     }
     List<Generation> generations = new ArrayList<>();
     for (String name : names) {
@@ -118,10 +118,10 @@ public final class Archive {
    * suspect in the listing are checked for damage.
    */
   public Generation generation(String name) throws ArchiveException {
-    ReadBack readBack =
-        new ReadBack(this, GenerationReader.read(store, name), ProgressMeter.silent());
-    readBack.checkSuspects();
-    return readBack.found();
+    IntegrityChecker integrity =
+        new IntegrityChecker(this, GenerationReader.read(store, name), ProgressMeter.silent());
+    integrity.checkSuspects();
+    return integrity.generation();
   }
 
   /**
@@ -135,14 +135,15 @@ public final class Archive {
     return choose(goal, generations(generation));
   }
 
-  public RestorePoint choose(RestoreGoal goal, List<Generation> among) throws ArchiveException {
-    if (among.isEmpty()) {
+  public RestorePoint choose(RestoreGoal goal, List<Generation> candidates)
+      throws ArchiveException {
+    if (candidates.isEmpty()) {
       throw ArchiveException.refused(
           store.location()
               + " has no backup. "
-              + otherFolders().orElse("Name the target as it was named for the backup."));
+              + subdirectoryHint().orElse("Name the target as it was named for the backup."));
     }
-    return new PointChoice(store).choose(among, goal);
+    return new RestorePointSelector(store).choose(candidates, goal);
   }
 
   /**
@@ -152,7 +153,7 @@ public final class Archive {
    */
   public RestorePoint endOf(Generation generation, BackupManifest backup, List<StoredSegment> log)
       throws ArchiveException {
-    return new PointChoice(store).endOf(generation, backup, List.copyOf(log));
+    return new RestorePointSelector(store).endOf(generation, backup, List.copyOf(log));
   }
 
   /** Returns every restorable cut, oldest first. Reads the whole log. */
@@ -162,7 +163,7 @@ public final class Archive {
     for (BackupManifest backup : generation.backups()) {
       cuts.put(backup.getCut().getMillis(), backup.getCut());
       for (StoredSegment segment : generation.logAfter(backup)) {
-        if (segment.name().hasCuts() && read.add(segment.name().object())) {
+        if (segment.name().hasCuts() && read.add(segment.name().objectName())) {
           SegmentReader.read(store, segment.name()).getCutsList().stream()
               .filter(cut -> cut.getMillis() > backup.getCut().getMillis())
               .forEach(cut -> cuts.putIfAbsent(cut.getMillis(), cut));
@@ -180,14 +181,14 @@ public final class Archive {
    * @param progress advanced by {@link RestorePoint#checkpointBytes(GroupBackup)}
    */
   public void fetchCheckpoint(
-      RestorePoint point, GroupBackup group, Disk disk, String folder, ProgressMeter progress)
+      RestorePoint point, GroupBackup group, Disk disk, String directory, ProgressMeter progress)
       throws IOException {
     record Part(String path, long offset, ObjectReference object) {}
-    disk.deleteRecursively(folder);
-    disk.createDirectories(folder);
+    disk.deleteRecursively(directory);
+    disk.createDirectories(directory);
     List<Part> parts = new ArrayList<>();
     for (ArchivedFile file : group.getFilesList()) {
-      String path = folder + "/" + file.getName();
+      String path = directory + "/" + file.getName();
       disk.open(path, Disk.OpenMode.CREATE_NEW).close();
       long offset = 0;
       for (ObjectReference object : file.getPartsList()) {
@@ -207,7 +208,7 @@ public final class Archive {
   }
 
   /** Reads and verifies every object that a restore point needs, discarding the content. */
-  public RestorePoint readThrough(RestorePoint point) throws IOException {
+  public RestorePoint verify(RestorePoint point) throws IOException {
     work.forEach(
         point.groups().stream()
             .flatMap(group -> group.getFilesList().stream())
@@ -249,7 +250,7 @@ public final class Archive {
         segment -> SegmentReader.read(store, segment.name()),
         (segment, content) -> {
           for (GroupEntries log : content.getLogsList()) {
-            deliver(segment.name().object(), log, cursors, receiver);
+            deliver(segment.name().objectName(), log, cursors, receiver);
           }
           progress.advance(segment.size());
         });
@@ -257,7 +258,7 @@ public final class Archive {
       cursor.checkAtEnd(
           point.segments().isEmpty()
               ? ObjectNames.backups(point.generation()) + point.backup().getId()
-              : point.segments().getLast().name().object());
+              : point.segments().getLast().name().objectName());
     }
   }
 

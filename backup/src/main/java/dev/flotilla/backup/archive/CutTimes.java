@@ -46,15 +46,15 @@ public final class CutTimes {
             .filter(SegmentName::hasCuts)
             .sorted(Comparator.comparingLong(SegmentName::firstCutMillis))
             .toList();
-    generation.backups().forEach(backup -> remember(backup.getCut()));
+    generation.backups().forEach(backup -> cache(backup.getCut()));
   }
 
-  private void remember(ArchivedCut cut) {
+  private void cache(ArchivedCut cut) {
     cutByLabel.putIfAbsent(cut.getMillis(), cut);
   }
 
   /** Returns the time of the cut with the given label, or an estimate if its segment is damaged. */
-  public long of(long label) throws ArchiveException {
+  public long timeOf(long label) throws ArchiveException {
     return time.applyAsLong(cut(label));
   }
 
@@ -64,7 +64,7 @@ public final class CutTimes {
           && label <= segment.lastCutMillis()
           && !cutByLabel.containsKey(label)) {
         try {
-          cuts(segment).forEach(this::remember);
+          cuts(segment).forEach(this::cache);
         } catch (ArchiveException e) {
           // An unreadable segment is ignored here. Any code that needs its entries reports the
           // failure.
@@ -75,11 +75,11 @@ public final class CutTimes {
       }
     }
     return cutByLabel.computeIfAbsent(
-        label, _ -> ArchivedCut.newBuilder().setMillis(label - leadBefore(label)).build());
+        label, _ -> ArchivedCut.newBuilder().setMillis(label - clockOffsetAt(label)).build());
   }
 
   /** Returns how far the label was ahead of the time at the latest backup up to {@code label}. */
-  private long leadBefore(long label) {
+  private long clockOffsetAt(long label) {
     return generation.backups().reversed().stream()
         .map(BackupManifest::getCut)
         .filter(cut -> cut.getMillis() <= label)
@@ -96,14 +96,14 @@ public final class CutTimes {
   public List<RestorableRange> ranges() throws ArchiveException {
     List<RestorableRange> times = new ArrayList<>();
     for (RestorableRange labels : labelRanges()) {
-      times.add(times(labels));
+      times.add(toTimes(labels));
     }
     return times;
   }
 
-  private RestorableRange times(RestorableRange labels) throws ArchiveException {
-    long from = of(labels.fromMillis());
-    return new RestorableRange(from, Math.max(from, of(labels.toMillis())));
+  private RestorableRange toTimes(RestorableRange labels) throws ArchiveException {
+    long from = timeOf(labels.fromMillis());
+    return new RestorableRange(from, Math.max(from, timeOf(labels.toMillis())));
   }
 
   /**
@@ -113,7 +113,7 @@ public final class CutTimes {
   private List<RestorableRange> labelRanges() throws ArchiveException {
     List<RestorableRange> joined = new ArrayList<>();
     for (RestorableRange range : generation.ranges()) {
-      if (!joined.isEmpty() && isJump(joined.getLast().toMillis(), range.fromMillis())) {
+      if (!joined.isEmpty() && isClockJump(joined.getLast().toMillis(), range.fromMillis())) {
         joined.add(new RestorableRange(joined.removeLast().fromMillis(), range.toMillis()));
       } else {
         joined.add(range);
@@ -122,12 +122,12 @@ public final class CutTimes {
     return joined;
   }
 
-  private boolean isJump(long before, long after) throws ArchiveException {
-    return (isNear(of(after) - of(before)) || isNearByCommand(before, after))
+  private boolean isClockJump(long before, long after) throws ArchiveException {
+    return (isNear(timeOf(after) - timeOf(before)) || isNearByBackupClock(before, after))
         && after - before > RestorableRange.MAX_CUT_DISTANCE_MILLIS
         && generation.backups().stream()
             .map(generation::ranges)
-            .anyMatch(own -> covers(own, before) && covers(own, after));
+            .anyMatch(backupRanges -> covers(backupRanges, before) && covers(backupRanges, after));
   }
 
   private static boolean isNear(long distanceMillis) {
@@ -138,7 +138,7 @@ public final class CutTimes {
    * Returns whether two cuts are close together by the backup process's clock, which measures the
    * interval even if it is set wrong.
    */
-  private boolean isNearByCommand(long before, long after) throws ArchiveException {
+  private boolean isNearByBackupClock(long before, long after) throws ArchiveException {
     long first = cut(before).getClockMillis();
     return first > 0 && isNear(cut(after).getClockMillis() - first);
   }
@@ -147,14 +147,16 @@ public final class CutTimes {
    * Returns the size, in milliseconds, of the clock jump that skipped the given time while
    * archiving continued, or empty if there was none.
    */
-  OptionalLong jumpOver(long millis) throws ArchiveException {
+  OptionalLong clockJumpOver(long millis) throws ArchiveException {
     List<RestorableRange> labels = generation.ranges();
     for (int i = 1; i < labels.size(); i++) {
       long before = labels.get(i - 1).toMillis();
       long after = labels.get(i).fromMillis();
-      if (of(before) < millis && millis < of(after) && !isNear(of(after) - of(before))) {
+      if (timeOf(before) < millis
+          && millis < timeOf(after)
+          && !isNear(timeOf(after) - timeOf(before))) {
         long waited = cut(after).getClockMillis() - cut(before).getClockMillis();
-        return OptionalLong.of(of(after) - of(before) - waited);
+        return OptionalLong.of(timeOf(after) - timeOf(before) - waited);
       }
     }
     return OptionalLong.empty();
@@ -170,10 +172,10 @@ public final class CutTimes {
    */
   OptionalLong labelAt(long millis) throws ArchiveException {
     for (RestorableRange labels : labelRanges().reversed()) {
-      RestorableRange times = times(labels);
+      RestorableRange times = toTimes(labels);
       if (times.contains(millis)) {
-        boolean asLabelled = times.equals(labels) && covers(generation.ranges(), millis);
-        return OptionalLong.of(asLabelled ? millis : search(labels, millis));
+        boolean labelsAreTimes = times.equals(labels) && covers(generation.ranges(), millis);
+        return OptionalLong.of(labelsAreTimes ? millis : search(labels, millis));
       }
     }
     return OptionalLong.empty();

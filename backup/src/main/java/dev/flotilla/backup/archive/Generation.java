@@ -39,7 +39,7 @@ public record Generation(
     Inventory inventory,
     List<BackupManifest> backups,
     SortedMap<String, LogChainListing> chains,
-    List<Target.Listed> objects,
+    List<Target.ObjectInfo> objects,
     List<ArchiveException> problems,
     SortedMap<String, ArchiveException> damage) {
 
@@ -48,7 +48,7 @@ public record Generation(
       Inventory inventory,
       List<BackupManifest> backups,
       SortedMap<String, LogChainListing> chains,
-      List<Target.Listed> objects,
+      List<Target.ObjectInfo> objects,
       List<ArchiveException> problems) {
     this(name, inventory, backups, chains, objects, problems, new TreeMap<>());
   }
@@ -64,14 +64,15 @@ public record Generation(
     if (damage.isEmpty()) {
       return this;
     }
-    SortedMap<String, LogChainListing> left = new TreeMap<>(chains);
-    left.replaceAll((_, chain) ->
+    SortedMap<String, LogChainListing> intactChains = new TreeMap<>(chains);
+    intactChains.replaceAll((_, chain) ->
         LogChainListing.of(
             Stream.concat(chain.segments().stream(), chain.replaced().stream())
-                .filter(segment -> !damage.containsKey(segment.name().object()))
+                .filter(segment -> !damage.containsKey(segment.name().objectName()))
                 .toList()));
-    List<BackupManifest> whole = backups.stream().filter(it -> damageOf(it).isEmpty()).toList();
-    return new Generation(name, inventory, whole, left, objects, problems, damage);
+    List<BackupManifest> intactBackups =
+        backups.stream().filter(it -> damageOf(it).isEmpty()).toList();
+    return new Generation(name, inventory, intactBackups, intactChains, objects, problems, damage);
   }
 
   /**
@@ -87,7 +88,7 @@ public record Generation(
   }
 
   public long storedBytes() {
-    return objects.stream().mapToLong(Target.Listed::size).sum();
+    return objects.stream().mapToLong(Target.ObjectInfo::size).sum();
   }
 
   /** Returns the ids of all backups, including backups whose manifest is missing or damaged. */
@@ -95,11 +96,13 @@ public record Generation(
     return GenerationReader.backupIds(name, inventory, objects);
   }
 
-  public Optional<Target.Listed> listed(String object) {
-    int at =
+  public Optional<Target.ObjectInfo> findObject(String object) {
+    int index =
         Collections.binarySearch(
-            objects, new Target.Listed(object, 0), Comparator.comparing(Target.Listed::name));
-    return at < 0 ? Optional.empty() : Optional.of(objects.get(at));
+            objects,
+            new Target.ObjectInfo(object, 0),
+            Comparator.comparing(Target.ObjectInfo::name));
+    return index < 0 ? Optional.empty() : Optional.of(objects.get(index));
   }
 
   /**
@@ -145,9 +148,9 @@ public record Generation(
     LogChainListing chain = chain(backup.getChain());
     // Prefer the inventory: a listing that races with a writer may include a segment but miss its
     // predecessor.
-    long certain = hasInventory() ? recordedSequence(backup.getChain()) : chain.lastSequence();
+    long lastExpected = hasInventory() ? recordedSequence(backup.getChain()) : chain.lastSequence();
     long absent = chain.firstAbsent(backup.getNextSequence());
-    return absent > certain
+    return absent > lastExpected
         ? Optional.empty()
         : Optional.of(
             ArchiveException.missing(SegmentName.describe(name, backup.getChain(), absent)));

@@ -4,7 +4,7 @@ import dev.flotilla.backup.format.ArchiveException;
 import dev.flotilla.backup.format.ObjectNames;
 import dev.flotilla.backup.format.ObjectStore;
 import dev.flotilla.backup.format.SegmentName;
-import dev.flotilla.backup.storage.FolderTarget;
+import dev.flotilla.backup.storage.DirectoryTarget;
 import dev.flotilla.backup.storage.Target;
 import dev.flotilla.proto.archive.v1.ArchivedFile;
 import dev.flotilla.proto.archive.v1.BackupManifest;
@@ -37,13 +37,13 @@ final class GenerationReader {
     StoredInventory stored = StoredInventory.read(store, name);
     List<ArchiveException> problems = new ArrayList<>(stored.problems());
     Inventory inventory = stored.inventory();
-    List<Target.Listed> objects = store.list(name + "/");
+    List<Target.ObjectInfo> objects = store.list(name + "/");
     // The inventory is written first. A writer that was killed at that point leaves an empty
     // generation, not a damaged one.
     if (objects.stream()
-        .map(Target.Listed::name)
+        .map(Target.ObjectInfo::name)
         .allMatch(it ->
-            it.endsWith(FolderTarget.UNFINISHED)
+            it.endsWith(DirectoryTarget.TEMP_SUFFIX)
                 || (stored.hasMarker() && it.equals(ObjectNames.inventory(name))))) {
       problems.clear();
     }
@@ -51,19 +51,19 @@ final class GenerationReader {
       // A numbered inventory lags behind the log, so it cannot show whether the hole is real. But
       // segments are stored in order, so a second listing must include every predecessor of a
       // segment in the first.
-      Inventory.Builder certain = inventory.toBuilder();
+      Inventory.Builder extended = inventory.toBuilder();
       chains(objects)
-          .forEach((chain, log) -> StoredInventory.extend(certain, chain, log.lastSequence()));
-      inventory = certain.build();
+          .forEach((chain, log) -> StoredInventory.extend(extended, chain, log.lastSequence()));
+      inventory = extended.build();
       objects = store.list(name + "/");
     }
-    String folder = ObjectNames.backups(name);
+    String prefix = ObjectNames.backups(name);
     List<BackupManifest> backups = new ArrayList<>();
     for (String id : backupIds(name, inventory, objects)) {
       try {
-        backups.add(checked(folder + id, store.get(folder + id, BackupManifest.parser())));
+        backups.add(validate(prefix + id, store.get(prefix + id, BackupManifest.parser())));
       } catch (ArchiveException e) {
-        note(e, problems);
+        recordOrThrow(e, problems);
       }
     }
     return new Generation(name, inventory, backups, chains(objects), objects, problems);
@@ -79,19 +79,19 @@ final class GenerationReader {
   }
 
   static SortedSet<String> backupIds(
-      String name, Inventory inventory, List<Target.Listed> objects) {
-    String folder = ObjectNames.backups(name);
+      String name, Inventory inventory, List<Target.ObjectInfo> objects) {
+    String prefix = ObjectNames.backups(name);
     SortedSet<String> ids = new TreeSet<>(inventory.getBackupsList());
     objects.stream()
-        .filter(object -> object.name().startsWith(folder))
-        .forEach(object -> ids.add(object.name().substring(folder.length())));
+        .filter(object -> object.name().startsWith(prefix))
+        .forEach(object -> ids.add(object.name().substring(prefix.length())));
     ids.removeIf(id -> !ObjectNames.BACKUP_ID.matcher(id).matches());
     return ids;
   }
 
-  static SortedMap<String, LogChainListing> chains(List<Target.Listed> objects) {
+  static SortedMap<String, LogChainListing> chains(List<Target.ObjectInfo> objects) {
     SortedMap<String, List<StoredSegment>> listed = new TreeMap<>();
-    for (Target.Listed object : objects) {
+    for (Target.ObjectInfo object : objects) {
       SegmentName.parse(object.name())
           .ifPresent(name ->
               listed
@@ -103,7 +103,7 @@ final class GenerationReader {
     return chains;
   }
 
-  private static void note(ArchiveException e, List<ArchiveException> problems)
+  private static void recordOrThrow(ArchiveException e, List<ArchiveException> problems)
       throws ArchiveException {
     if (!e.concernsOneObject()) {
       throw e;
@@ -112,7 +112,7 @@ final class GenerationReader {
   }
 
   /** Validates a manifest's file and object names, to prevent path traversal. */
-  private static BackupManifest checked(String object, BackupManifest manifest)
+  private static BackupManifest validate(String object, BackupManifest manifest)
       throws ArchiveException {
     for (GroupBackup group : manifest.getGroupsList()) {
       List<ObjectReference> references = new ArrayList<>(group.getLogList());

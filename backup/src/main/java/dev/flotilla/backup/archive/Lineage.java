@@ -29,7 +29,7 @@ public final class Lineage {
    * A lower bound on the log indexes of a restored cluster. A restored log starts at the time in
    * microseconds since 1970, an index that no other log reaches.
    */
-  private static final long LEAST_RESTORED_INDEX = 1L << 50;
+  private static final long MIN_RESTORED_INDEX = 1L << 50;
 
   private final List<Generation> generations;
 
@@ -42,7 +42,7 @@ public final class Lineage {
   }
 
   /** Returns the recorded ancestry, or empty if release 0.3 started the generation. */
-  public static Optional<Descent> descent(Generation generation) {
+  public static Optional<Descent> ancestry(Generation generation) {
     return generation.inventory().hasDescent()
         ? Optional.of(generation.inventory().getDescent())
         : generation.backups().stream()
@@ -56,7 +56,7 @@ public final class Lineage {
    * known.
    */
   public static Optional<String> parent(Generation generation) {
-    return descent(generation).flatMap(it -> it.getAncestorsList().stream().findFirst());
+    return ancestry(generation).flatMap(it -> it.getAncestorsList().stream().findFirst());
   }
 
   /**
@@ -80,7 +80,7 @@ public final class Lineage {
     return generations.stream()
         .sorted(
             Comparator.<Generation>comparingLong(
-                    later -> generations.stream().filter(it -> replaces(later, it)).count())
+                    later -> generations.stream().filter(it -> supersedes(later, it)).count())
                 .thenComparingLong(Lineage::lastLabel))
         .toList();
   }
@@ -90,10 +90,10 @@ public final class Lineage {
    *
    * @throws ArchiveException with advice for the operator, if there is no such generation
    */
-  public Generation living() throws ArchiveException {
+  public Generation current() throws ArchiveException {
     List<Generation> usable = generations.stream().filter(it -> !it.backups().isEmpty()).toList();
     for (Generation candidate : usable) {
-      if (usable.stream().allMatch(it -> isSame(it, candidate) || replaces(candidate, it))) {
+      if (usable.stream().allMatch(it -> isSame(it, candidate) || supersedes(candidate, it))) {
         return candidate;
       }
     }
@@ -107,21 +107,21 @@ public final class Lineage {
   }
 
   /** Returns the warnings for the operator when the given generation is selected by default. */
-  public List<String> notices(Generation taken) {
+  public List<String> notices(Generation selected) {
     List<String> notices = new ArrayList<>();
     for (Generation other : generations) {
-      if (isSame(other, taken) || descends(taken, other)) {
+      if (isSame(other, selected) || descends(selected, other)) {
         continue;
       }
       if (!other.backups().isEmpty()) {
         notices.add(
             ("Generation %s is taken because it began after the last cut of %s, although it is not"
                     + " known to descend from it. Choose with --generation if that is wrong.")
-                .formatted(taken.name(), other.name()));
-      } else if (follows(other, taken)) {
+                .formatted(selected.name(), other.name()));
+      } else if (follows(other, selected)) {
         notices.add(
             "Generation %s is taken because the later one, %s, has no complete backup."
-                .formatted(taken.name(), other.name()));
+                .formatted(selected.name(), other.name()));
       }
     }
     return notices;
@@ -138,17 +138,17 @@ public final class Lineage {
 
   /** Returns whether {@code later} is recorded as having begun after {@code earlier}. */
   static boolean follows(Generation later, Generation earlier) {
-    return descends(later, earlier) || extentFound(later, earlier).isPresent();
+    return descends(later, earlier) || extentAtStartOf(later, earlier).isPresent();
   }
 
-  private static boolean replaces(Generation later, Generation earlier) {
+  private static boolean supersedes(Generation later, Generation earlier) {
     if (isSame(later, earlier)
         || !later.cluster().equals(earlier.cluster())
         || follows(earlier, later)) {
       return false;
     }
-    return extentFound(later, earlier)
-        .map(then -> lastLabel(earlier) <= then.getLastLabel())
+    return extentAtStartOf(later, earlier)
+        .map(extent -> lastLabel(earlier) <= extent.getLastLabel())
         .orElseGet(() -> descends(later, earlier) || seemsToFollow(later, earlier));
   }
 
@@ -157,7 +157,7 @@ public final class Lineage {
       return false;
     }
     long index = highestIndex(earlier);
-    boolean restoredSince = index >= LEAST_RESTORED_INDEX && index > highestIndex(later);
+    boolean restoredSince = index >= MIN_RESTORED_INDEX && index > highestIndex(later);
     return !restoredSince
         && later.backups().getFirst().getCut().getMillis() > earlier.newestMillis();
   }
@@ -170,12 +170,14 @@ public final class Lineage {
   }
 
   private static boolean descends(Generation child, Generation ancestor) {
-    return descent(child).filter(it -> it.getAncestorsList().contains(ancestor.name())).isPresent();
+    return ancestry(child)
+        .filter(it -> it.getAncestorsList().contains(ancestor.name()))
+        .isPresent();
   }
 
-  /** Returns how far {@code other} had been written when {@code finder} began, if recorded. */
-  private static Optional<GenerationExtent> extentFound(Generation finder, Generation other) {
-    return descent(finder).stream()
+  /** Returns how far {@code other} had been written when {@code later} began, if recorded. */
+  private static Optional<GenerationExtent> extentAtStartOf(Generation later, Generation other) {
+    return ancestry(later).stream()
         .flatMap(descent -> descent.getFoundList().stream())
         .filter(extent -> extent.getGeneration().equals(other.name()))
         .findFirst();
@@ -191,7 +193,7 @@ public final class Lineage {
    * rolled back with the nodes' data directories. Only a lost history can have written after the
    * record's last writer lease expired.
    */
-  public static boolean isBeyond(Generation found, BackupRecord record, String lease) {
+  public static boolean isAheadOfRecord(Generation generation, BackupRecord record, String lease) {
     TargetRecord target = record.getTargetsMap().get(lease);
     if (target == null) {
       return false;
@@ -199,6 +201,6 @@ public final class Lineage {
     long reported =
         Math.max(
             target.getProgress().getRestorableMillis(), target.getProgress().getBackupMillis());
-    return lastLabel(found) > Math.max(target.getWriter().getExpiresAtMillis(), reported);
+    return lastLabel(generation) > Math.max(target.getWriter().getExpiresAtMillis(), reported);
   }
 }

@@ -32,24 +32,24 @@ public record LogChainListing(List<StoredSegment> segments, List<StoredSegment> 
 
   /** Returns the contiguous segments that start with the segment containing {@code sequence}. */
   public List<StoredSegment> from(long sequence) {
-    List<StoredSegment> unbroken = new ArrayList<>();
+    List<StoredSegment> contiguous = new ArrayList<>();
     long next = sequence;
     for (StoredSegment segment : segments) {
       if (segment.name().first() > next) {
         break;
       }
       if (segment.name().last() >= next) {
-        unbroken.add(segment);
+        contiguous.add(segment);
         next = segment.name().last() + 1;
       }
     }
-    return unbroken;
+    return contiguous;
   }
 
   /** Returns the first sequence number at or after {@code sequence} that no segment covers. */
   public long firstAbsent(long sequence) {
-    List<StoredSegment> unbroken = from(sequence);
-    return unbroken.isEmpty() ? sequence : unbroken.getLast().name().last() + 1;
+    List<StoredSegment> contiguous = from(sequence);
+    return contiguous.isEmpty() ? sequence : contiguous.getLast().name().last() + 1;
   }
 
   public long lastSequence() {

@@ -43,7 +43,7 @@ final class LogCursor {
             "entry %d of term %d does not follow entry %d of term %d in group %d"
                 .formatted(entry.getIndex(), entry.getTerm(), index, term, end.getGroup()));
       }
-      entries.add(committed(object, entry));
+      entries.add(decode(object, entry));
       index = entry.getIndex();
       term = entry.getTerm();
     }
@@ -58,7 +58,7 @@ final class LogCursor {
             hashed ? OptionalLong.of(log.getStateHash()) : OptionalLong.empty()));
   }
 
-  private static CommittedEntry committed(String object, Entry entry) throws ArchiveException {
+  private static CommittedEntry decode(String object, Entry entry) throws ArchiveException {
     boolean fromClients = false;
     List<byte[]> commands = List.of();
     switch (entry.getKind()) {

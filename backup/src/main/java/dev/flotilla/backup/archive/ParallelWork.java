@@ -12,10 +12,10 @@ import java.util.concurrent.Executor;
 /**
  * Processes items concurrently, and delivers the results in order.
  *
- * @param width the maximum number of items that are started but not yet delivered, which bounds
- *     memory use
+ * @param maxInFlight the maximum number of items that are started but not yet delivered, which
+ *     bounds memory use
  */
-public record ParallelWork(Executor executor, int width) {
+public record ParallelWork(Executor executor, int maxInFlight) {
   /** An instance that processes items sequentially on the caller's thread. */
   public static final ParallelWork SERIAL = new ParallelWork(Runnable::run, 1);
 
@@ -39,7 +39,7 @@ public record ParallelWork(Executor executor, int width) {
     int started = 0;
     try {
       for (I item : items) {
-        while (started < items.size() && running.size() < width) {
+        while (started < items.size() && running.size() < maxInFlight) {
           I next = items.get(started++);
           running.add(CompletableFuture.supplyAsync(() -> unchecked(task, next), executor));
         }

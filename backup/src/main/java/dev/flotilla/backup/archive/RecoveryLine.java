@@ -41,7 +41,7 @@ final class RecoveryLine {
     FORGET
   }
 
-  private record Position(int group, long index, long term, long stampMillis) {}
+  private record Position(int group, long index, long term, long timestampMillis) {}
 
   private record Step(Position position, Phase phase) {}
 
@@ -71,48 +71,49 @@ final class RecoveryLine {
       if (++items > MAX_ITEMS) {
         throw ArchiveException.refused("there are too many writes between two cuts");
       }
-      Position at = new Position(next.group(), entry.index(), entry.term(), entry.stampMillis());
-      logs.computeIfAbsent(next.group(), _ -> new ArrayList<>()).add(at);
+      Position position =
+          new Position(next.group(), entry.index(), entry.term(), entry.stampMillis());
+      logs.computeIfAbsent(next.group(), _ -> new ArrayList<>()).add(position);
       for (byte[] bytes : entry.commands()) {
         Command command = Messages.parse(Command.parser(), bytes);
         if (command != null) {
-          inspect(command, at);
+          inspect(command, position);
         }
       }
     }
   }
 
-  private void inspect(Command command, Position at) {
+  private void inspect(Command command, Position position) {
     switch (command.getOpCase()) {
-      case BATCH -> command.getBatch().getCommandsList().forEach(inner -> inspect(inner, at));
+      case BATCH -> command.getBatch().getCommandsList().forEach(inner -> inspect(inner, position));
       case DELETE -> {
         // A bulk deletion sends unconditional deletes, whereas Redis's DEL has a condition.
         if (!command.getDelete().hasCondition()
             && command.getDelete().getKey().startsWith(prefix)
-            && at.stampMillis >= wantedMillis - CLOCK_TOLERANCE_MILLIS) {
-          millis = Math.min(millis, at.stampMillis);
+            && position.timestampMillis >= wantedMillis - CLOCK_TOLERANCE_MILLIS) {
+          millis = Math.min(millis, position.timestampMillis);
         }
       }
-      case PREPARE -> addStep(command.getPrepare().getAttempt(), at, Phase.PREPARE);
-      case LARGE_STEP -> addStep(command.getLargeStep().getAttempt(), at, Phase.PREPARE);
+      case PREPARE -> addStep(command.getPrepare().getAttempt(), position, Phase.PREPARE);
+      case LARGE_STEP -> addStep(command.getLargeStep().getAttempt(), position, Phase.PREPARE);
       case COMMIT -> {
         if (command.getCommit().getLocksCount() > 0) {
-          addStep(command.getCommit().getAttempt(), at, Phase.COMMIT);
+          addStep(command.getCommit().getAttempt(), position, Phase.COMMIT);
         }
       }
-      case RESOLVE -> addStep(command.getResolve().getAttempt(), at, Phase.RESOLVE);
+      case RESOLVE -> addStep(command.getResolve().getAttempt(), position, Phase.RESOLVE);
       case FORGET ->
           command
               .getForget()
               .getAttemptsList()
-              .forEach(attempt -> addStep(attempt, at, Phase.FORGET));
+              .forEach(attempt -> addStep(attempt, position, Phase.FORGET));
       default -> {}
     }
   }
 
-  private void addStep(Attempt attempt, Position at, Phase phase) {
+  private void addStep(Attempt attempt, Position position, Phase phase) {
     items++;
-    attempts.computeIfAbsent(attempt, _ -> new ArrayList<>()).add(new Step(at, phase));
+    attempts.computeIfAbsent(attempt, _ -> new ArrayList<>()).add(new Step(position, phase));
   }
 
   /**
@@ -122,7 +123,10 @@ final class RecoveryLine {
   ArchivedCut advance(ArchivedCut cut) {
     long endMillis = millis;
     for (List<Position> log : logs.values()) {
-      log.stream().filter(at -> at.stampMillis >= endMillis).findFirst().ifPresent(this::truncate);
+      log.stream()
+          .filter(position -> position.timestampMillis >= endMillis)
+          .findFirst()
+          .ifPresent(this::truncate);
     }
     // Each iteration but the last shortens a log, so the loop terminates.
     for (boolean changed = true; changed; ) {
@@ -166,19 +170,19 @@ final class RecoveryLine {
     return !orphans.isEmpty();
   }
 
-  private boolean includes(Position at) {
-    List<Position> log = logOf(at);
-    return !log.isEmpty() && at.index <= log.getLast().index;
+  private boolean includes(Position position) {
+    List<Position> log = logOf(position);
+    return !log.isEmpty() && position.index <= log.getLast().index;
   }
 
   private void truncate(Position from) {
-    millis = Math.min(millis, from.stampMillis);
+    millis = Math.min(millis, from.timestampMillis);
     while (includes(from)) {
       logOf(from).removeLast();
     }
   }
 
-  private List<Position> logOf(Position at) {
-    return Objects.requireNonNull(logs.get(at.group));
+  private List<Position> logOf(Position position) {
+    return Objects.requireNonNull(logs.get(position.group));
   }
 }

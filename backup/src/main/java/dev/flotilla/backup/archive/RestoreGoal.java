@@ -48,7 +48,11 @@ public sealed interface RestoreGoal {
       return new Time(Times.parse(value, now).toEpochMilli());
     } catch (InvalidValueException e) {
       throw new IllegalArgumentException(
-          "expected latest, end, the id of a backup, or " + Times.FORM + ", " + e.found(), e);
+          "expected latest, end, the id of a backup, or "
+              + Times.EXPECTED_FORMAT
+              + ", "
+              + e.found(),
+          e);
     }
   }
 }

@@ -40,7 +40,7 @@ public record RestorePoint(
     this(generation, backup, cut, consistent, segments, List.of());
   }
 
-  RestorePoint with(List<String> more) {
+  RestorePoint withNotices(List<String> more) {
     return new RestorePoint(
         generation,
         backup,
@@ -59,15 +59,15 @@ public record RestorePoint(
     Map<Integer, GroupBackup> backedUp = new HashMap<>();
     backup.getGroupsList().forEach(group -> backedUp.put(group.getGroup(), group));
     List<GroupBackup> groups = new ArrayList<>();
-    for (CutPosition at : cut.getPositionsList()) {
-      if (backedUp.containsKey(at.getGroup())) {
-        groups.add(backedUp.get(at.getGroup()));
-      } else if (at.hasAdded()) {
+    for (CutPosition position : cut.getPositionsList()) {
+      if (backedUp.containsKey(position.getGroup())) {
+        groups.add(backedUp.get(position.getGroup()));
+      } else if (position.hasAdded()) {
         groups.add(
             GroupBackup.newBuilder()
-                .setGroup(at.getGroup())
-                .setName(at.getAdded().getName())
-                .setKind(at.getAdded().getKind())
+                .setGroup(position.getGroup())
+                .setName(position.getAdded().getName())
+                .setKind(position.getAdded().getKind())
                 .build());
       }
     }
@@ -84,7 +84,9 @@ public record RestorePoint(
    * point.
    */
   public Optional<CutPosition> position(int group) {
-    return cut.getPositionsList().stream().filter(at -> at.getGroup() == group).findFirst();
+    return cut.getPositionsList().stream()
+        .filter(position -> position.getGroup() == group)
+        .findFirst();
   }
 
   /** Returns the total progress that {@link Archive#fetchCheckpoint} reports for all groups. */

@@ -41,7 +41,7 @@ final class RollForward {
       RestorePoint next = nextCut(cut, archive, generation);
       RecoveryLine line = new RecoveryLine(millis, prefix);
       archive.readLog(
-          withRecentSegments(next), startsAt(cut, next), ProgressMeter.silent(), line::add);
+          withRecentSegments(next), startPositions(cut, next), ProgressMeter.silent(), line::add);
       return new RestorePoint(
           cut.generation(),
           cut.backup(),
@@ -50,7 +50,7 @@ final class RollForward {
           next.segments(),
           cut.notices());
     } catch (ArchiveException e) {
-      return cut.with(
+      return cut.withNotices(
           List.of(
               "The writes after %s are left out: %s."
                   .formatted(Instant.ofEpochMilli(CutTime.of(cut.cut())), e.getMessage())));
@@ -59,13 +59,13 @@ final class RollForward {
 
   private static RestorePoint nextCut(RestorePoint point, Archive archive, Generation generation)
       throws ArchiveException {
-    long label = point.cut().getMillis();
+    long cutMillis = point.cut().getMillis();
     List<StoredSegment> log = new ArrayList<>();
     for (StoredSegment segment : generation.logAfter(point.backup())) {
       log.add(segment);
-      if (segment.name().lastCutMillis() > label) {
+      if (segment.name().lastCutMillis() > cutMillis) {
         for (ArchivedCut cut : SegmentReader.read(archive.store(), segment.name()).getCutsList()) {
-          if (cut.getMillis() > label) {
+          if (cut.getMillis() > cutMillis) {
             return new RestorePoint(point.generation(), point.backup(), cut, true, log);
           }
         }
@@ -86,7 +86,7 @@ final class RollForward {
   }
 
   /** Describes the sharded groups as if they had checkpoints at the cut. */
-  private static List<GroupBackup> startsAt(RestorePoint cut, RestorePoint next)
+  private static List<GroupBackup> startPositions(RestorePoint cut, RestorePoint next)
       throws ArchiveException {
     if (!cut.groups().containsAll(next.groups()) || !next.groups().containsAll(cut.groups())) {
       throw ArchiveException.refused("a group was added or removed then");
@@ -94,11 +94,11 @@ final class RollForward {
     return cut.groups().stream()
         .filter(group -> group.getKind() != GroupKind.GROUP_KIND_MVCC)
         .map(group -> cut.position(group.getGroup()).orElseThrow())
-        .map(at ->
+        .map(position ->
             GroupBackup.newBuilder()
-                .setGroup(at.getGroup())
-                .setIndex(at.getIndex())
-                .setTerm(at.getTerm())
+                .setGroup(position.getGroup())
+                .setIndex(position.getIndex())
+                .setTerm(position.getTerm())
                 .build())
         .toList();
   }

@@ -24,22 +24,22 @@ final class SegmentReader {
       if (e.reason() != Reason.MISSING) {
         throw e;
       }
-      List<StoredSegment> now =
+      List<StoredSegment> current =
           GenerationReader.chains(
                   store.list(ObjectNames.log(name.generation()) + name.chain() + "/"))
               .getOrDefault(name.chain(), LogChainListing.EMPTY)
               .from(name.first());
-      if (now.isEmpty() || now.getFirst().name().last() < name.last()) {
+      if (current.isEmpty() || current.getFirst().name().last() < name.last()) {
         throw e;
       }
-      return readExactly(store, now.getFirst().name());
+      return readExactly(store, current.getFirst().name());
     }
   }
 
   private static LogSegment readExactly(ObjectStore store, SegmentName name)
       throws ArchiveException {
-    LogSegment segment = store.get(name.object(), LogSegment.parser());
-    checkLevel(name.object(), segment.getLevel());
+    LogSegment segment = store.get(name.objectName(), LogSegment.parser());
+    checkFeatureLevel(name.objectName(), segment.getLevel());
     return segment;
   }
 
@@ -47,7 +47,7 @@ final class SegmentReader {
    * Rejects an object whose feature level (the cluster-wide version that enables new formats) is
    * too new, because the log may contain commands that this release does not know.
    */
-  static void checkLevel(String object, int level) throws ArchiveException {
+  static void checkFeatureLevel(String object, int level) throws ArchiveException {
     if (level > Levels.NEWEST) {
       throw new ArchiveException(
           Reason.VERSION,

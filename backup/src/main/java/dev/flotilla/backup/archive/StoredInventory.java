@@ -23,17 +23,17 @@ public record StoredInventory(
   /**
    * Reads are retried because a writer deletes an inventory as soon as it has stored the next one.
    */
-  private static final int ATTEMPTS = 3;
+  private static final int MAX_ATTEMPTS = 3;
 
   public static StoredInventory read(ObjectStore store, String generation) throws ArchiveException {
     List<ArchiveException> problems = new ArrayList<>();
-    Optional<Inventory> plain = get(store, ObjectNames.inventory(generation), problems);
-    boolean hasMarker = plain.filter(StoredInventory::isMarker).isPresent();
+    Optional<Inventory> unnumbered = get(store, ObjectNames.inventory(generation), problems);
+    boolean hasMarker = unnumbered.filter(StoredInventory::isMarker).isPresent();
     for (int attempt = 1; ; attempt++) {
       List<Long> numbers = numbers(store, generation);
       if (numbers.isEmpty() && !hasMarker) {
         return new StoredInventory(
-            plain.orElse(Inventory.getDefaultInstance()), numbers, false, problems);
+            unnumbered.orElse(Inventory.getDefaultInstance()), numbers, false, problems);
       }
       List<ArchiveException> all = new ArrayList<>(problems);
       Optional<Inventory> newest = Optional.empty();
@@ -42,7 +42,7 @@ public record StoredInventory(
       } else {
         newest = get(store, ObjectNames.inventory(generation, numbers.getLast()), all);
       }
-      if (newest.isPresent() || attempt == ATTEMPTS) {
+      if (newest.isPresent() || attempt == MAX_ATTEMPTS) {
         return new StoredInventory(
             newest.orElse(Inventory.getDefaultInstance()), numbers, hasMarker, all);
       }
@@ -68,9 +68,9 @@ public record StoredInventory(
   }
 
   private static List<Long> numbers(ObjectStore store, String generation) throws ArchiveException {
-    String folder = ObjectNames.inventories(generation);
-    return store.list(folder).stream()
-        .map(object -> object.name().substring(folder.length()))
+    String prefix = ObjectNames.inventories(generation);
+    return store.list(prefix).stream()
+        .map(object -> object.name().substring(prefix.length()))
         .filter(ObjectNames.INVENTORY_NUMBER.asMatchPredicate())
         .map(Long::valueOf)
         .toList();

@@ -46,8 +46,8 @@ public final class ArchiveException extends IOException {
     return new ArchiveException(Reason.MISSING, object + " is missing");
   }
 
-  public static ArchiveException damaged(String object, String how) {
-    return new ArchiveException(Reason.DAMAGED, object + " is damaged: " + how);
+  public static ArchiveException damaged(String object, String detail) {
+    return new ArchiveException(Reason.DAMAGED, object + " is damaged: " + detail);
   }
 
   public static ArchiveException refused(String message) {
@@ -66,7 +66,7 @@ public final class ArchiveException extends IOException {
   }
 
   /** Returns whether the given object caused this failure. */
-  public boolean names(String object) {
+  public boolean isCausedBy(String object) {
     return concernsOneObject() && String.valueOf(getMessage()).contains(object + " ");
   }
 

@@ -27,7 +27,7 @@ public final class CutTime {
   }
 
   /** Returns the cut's time, trusting the backup process's clock alone. */
-  public static long byCommand(ArchivedCut cut) {
+  public static long byBackupClock(ArchivedCut cut) {
     return earlier(cut, cut.getClockMillis());
   }
 
@@ -36,9 +36,9 @@ public final class CutTime {
    * that has jumped ahead and the backup process's clock agrees with {@code steadyMillis}, the
    * node's time without the jump.
    */
-  public static long nodeClock(long wallMillis, long steadyMillis, long commandMillis) {
+  public static long nodeClock(long wallMillis, long steadyMillis, long backupClockMillis) {
     boolean hasJumped = wallMillis - steadyMillis > TOLERANCE_MILLIS;
-    return hasJumped && Math.abs(steadyMillis - commandMillis) <= TOLERANCE_MILLIS
+    return hasJumped && Math.abs(steadyMillis - backupClockMillis) <= TOLERANCE_MILLIS
         ? steadyMillis
         : wallMillis;
   }

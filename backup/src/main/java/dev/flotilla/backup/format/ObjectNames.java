@@ -18,7 +18,7 @@ public final class ObjectNames {
   public static final Pattern HASH = Pattern.compile("[0-9a-f]{64}");
   public static final Pattern INVENTORY_NUMBER = Pattern.compile("[0-9]{12}");
 
-  private static final DateTimeFormatter ID =
+  private static final DateTimeFormatter ID_FORMAT =
       DateTimeFormatter.ofPattern("uuuuMMdd-HHmmss-SSS", Locale.ROOT).withZone(ZoneOffset.UTC);
 
   private ObjectNames() {}
@@ -33,7 +33,7 @@ public final class ObjectNames {
 
   /** Returns the id of the backup with the given timestamp. Ids sort by time. */
   public static String backupId(long millis) {
-    return ID.format(Instant.ofEpochMilli(millis));
+    return ID_FORMAT.format(Instant.ofEpochMilli(millis));
   }
 
   /**
@@ -41,7 +41,7 @@ public final class ObjectNames {
    * format.
    */
   public static long millisOf(String id) {
-    return Instant.from(ID.parse(id)).toEpochMilli();
+    return Instant.from(ID_FORMAT.parse(id)).toEpochMilli();
   }
 
   public static String inventory(String generation) {

@@ -28,7 +28,7 @@ public final class ObjectStore {
    * A check that runs before each attempt to write or delete, so that no retry outlives the
    * writer's lease.
    */
-  public interface Permit {
+  public interface LeaseCheck {
     void check() throws SourceException;
   }
 
@@ -53,7 +53,7 @@ public final class ObjectStore {
   }
 
   /** Returns a store for another target, with the same encryption key and without retries. */
-  public ObjectStore on(Target other) {
+  public ObjectStore withTarget(Target other) {
     return new ObjectStore(other, encryption);
   }
 
@@ -61,9 +61,9 @@ public final class ObjectStore {
     return target.location();
   }
 
-  /** See {@link Target#place}. */
-  public String place() {
-    return target.place();
+  /** See {@link Target#canonicalLocation}. */
+  public String canonicalLocation() {
+    return target.canonicalLocation();
   }
 
   /** Returns the stored size of an object with the given content length. */
@@ -80,38 +80,38 @@ public final class ObjectStore {
     }
   }
 
-  public int put(String name, byte[] content, Permit permit)
+  public int put(String name, byte[] content, LeaseCheck leaseCheck)
       throws ArchiveException, SourceException {
-    return put(name, Envelope.VERSION, content, permit);
+    return put(name, Envelope.VERSION, content, leaseCheck);
   }
 
   /**
    * Stores a format marker: an object whose format version makes release 0.3 reject the backups
    * beside it.
    */
-  public void putMarker(String name, byte[] content, Permit permit)
+  public void putMarker(String name, byte[] content, LeaseCheck leaseCheck)
       throws ArchiveException, SourceException {
-    var _ = put(name, Envelope.MARKER_VERSION, content, permit);
+    var _ = put(name, Envelope.MARKER_VERSION, content, leaseCheck);
   }
 
-  private int put(String name, int version, byte[] content, Permit permit)
+  private int put(String name, int version, byte[] content, LeaseCheck leaseCheck)
       throws ArchiveException, SourceException {
     byte[] object = Envelope.wrap(name, version, content, encryption);
     if (object.length > Target.MAX_OBJECT_BYTES) {
       throw ArchiveException.refused(name + " would have " + object.length + " bytes: too many");
     }
     try {
-      change("write " + name + " to", permit, () -> target.put(name, object));
+      change("write " + name + " to", leaseCheck, () -> target.put(name, object));
     } catch (ArchiveException e) {
       // An earlier attempt whose response was lost may already have stored the object.
-      if (e.reason() != Reason.PROTECTED || !holds(name, content)) {
+      if (e.reason() != Reason.PROTECTED || !hasContent(name, content)) {
         throw e;
       }
     }
     return object.length;
   }
 
-  private boolean holds(String name, byte[] content) throws ArchiveException {
+  private boolean hasContent(String name, byte[] content) throws ArchiveException {
     try {
       return Arrays.equals(get(name), content);
     } catch (ArchiveException e) {
@@ -170,40 +170,40 @@ public final class ObjectStore {
         .build();
   }
 
-  public List<Target.Listed> list(String folder) throws ArchiveException {
-    return call("list", () -> target.list(folder));
+  public List<Target.ObjectInfo> list(String prefix) throws ArchiveException {
+    return call("list", () -> target.list(prefix));
   }
 
-  public List<String> folders() throws ArchiveException {
-    return call("list", target::folders);
+  public List<String> directories() throws ArchiveException {
+    return call("list", target::directories);
   }
 
   public void delete(String name) throws ArchiveException {
-    var _ = call("delete " + name + " from", () -> done(() -> target.delete(name)));
+    var _ = call("delete " + name + " from", () -> runChange(() -> target.delete(name)));
   }
 
-  public void delete(String name, Permit permit) throws ArchiveException, SourceException {
-    change("delete " + name + " from", permit, () -> target.delete(name));
+  public void delete(String name, LeaseCheck leaseCheck) throws ArchiveException, SourceException {
+    change("delete " + name + " from", leaseCheck, () -> target.delete(name));
   }
 
   private interface Change {
     void run() throws IOException;
   }
 
-  private static boolean done(Change change) throws IOException {
+  private static boolean runChange(Change change) throws IOException {
     change.run();
     return true;
   }
 
-  private void change(String action, Permit permit, Change change)
+  private void change(String action, LeaseCheck leaseCheck, Change change)
       throws ArchiveException, SourceException {
     try {
       var _ =
           call(
               action,
               () -> {
-                permit.check();
-                return done(change);
+                leaseCheck.check();
+                return runChange(change);
               });
     } catch (ArchiveException e) {
       if (e.getCause() instanceof SourceException refusal) {
@@ -227,7 +227,7 @@ public final class ObjectStore {
     if (e instanceof ArchiveException known) {
       return known;
     }
-    String why =
+    String detail =
         e instanceof AccessDeniedException
             ? "permission denied: " + e.getMessage()
             : Objects.requireNonNullElse(e.getMessage(), e.getClass().getSimpleName());
@@ -238,7 +238,7 @@ public final class ObjectStore {
           default -> Reason.UNAVAILABLE;
         };
     return new ArchiveException(
-        reason, "cannot " + action + " " + target.location() + ": " + why, e);
+        reason, "cannot " + action + " " + target.location() + ": " + detail, e);
   }
 
   private static ByteString sha256(byte[] content) {

@@ -12,21 +12,21 @@ import java.util.function.Consumer;
  */
 public final class Retries {
   /** How long one call is retried. The timeout is long enough to outlast a server restart. */
-  public static final Duration PATIENCE = Duration.ofMinutes(5);
+  public static final Duration TIMEOUT = Duration.ofMinutes(5);
 
-  private static final Duration FIRST_PAUSE = Duration.ofMillis(100);
-  private static final Duration LONGEST_PAUSE = Duration.ofSeconds(5);
+  private static final Duration INITIAL_BACKOFF = Duration.ofMillis(100);
+  private static final Duration MAX_BACKOFF = Duration.ofSeconds(5);
 
   /** The number of attempts that are made regardless of how long they take. */
-  private static final int FIRST_ATTEMPTS = 3;
+  private static final int MIN_ATTEMPTS = 3;
 
   /**
-   * Failures before attempt {@link #FIRST_ATTEMPTS} are logged only once the call has taken this
+   * Failures before attempt {@link #MIN_ATTEMPTS} are logged only once the call has taken this
    * long.
    */
-  private static final Duration QUIET = Duration.ofSeconds(10);
+  private static final Duration LOG_DELAY = Duration.ofSeconds(10);
 
-  private static final Duration TELL_EVERY = Duration.ofSeconds(30);
+  private static final Duration LOG_INTERVAL = Duration.ofSeconds(30);
 
   /** Waits between attempts. */
   public interface Sleeper {
@@ -40,7 +40,7 @@ public final class Retries {
   private final Clock clock;
   private final Sleeper sleeper;
   private final Consumer<String> log;
-  private long tellAtNanos;
+  private long nextLogNanos;
 
   /**
    * Creates an instance.
@@ -51,53 +51,53 @@ public final class Retries {
     this.clock = clock;
     this.sleeper = sleeper;
     this.log = log;
-    tellAtNanos = clock.nanoTime();
+    nextLogNanos = clock.nanoTime();
   }
 
   <R> R run(String action, Attempt<R> attempt) throws IOException {
-    long began = clock.nanoTime();
-    Duration pause = FIRST_PAUSE;
+    long startNanos = clock.nanoTime();
+    Duration backoff = INITIAL_BACKOFF;
     for (int attempts = 1; ; attempts++) {
       try {
         return attempt.run();
       } catch (TargetException e) {
-        boolean passing = e.kind() == TargetException.Kind.PASSING;
-        if (!passing && e.kind() != TargetException.Kind.UNREACHED) {
+        boolean isTransient = e.kind() == TargetException.Kind.TRANSIENT;
+        if (!isTransient && e.kind() != TargetException.Kind.NEVER_REACHED) {
           throw e;
         }
-        Duration spent = Duration.ofNanos(clock.nanoTime() - began);
-        if (attempts >= FIRST_ATTEMPTS) {
-          if (!passing) {
+        Duration elapsed = Duration.ofNanos(clock.nanoTime() - startNanos);
+        if (attempts >= MIN_ATTEMPTS) {
+          if (!isTransient) {
             throw e;
           }
-          if (spent.compareTo(PATIENCE) >= 0) {
+          if (elapsed.compareTo(TIMEOUT) >= 0) {
             throw new IOException(
-                "%s (%d attempts in %d s)".formatted(e.getMessage(), attempts, spent.toSeconds()),
+                "%s (%d attempts in %d s)".formatted(e.getMessage(), attempts, elapsed.toSeconds()),
                 e);
           }
         }
-        if (passing && (attempts >= FIRST_ATTEMPTS || spent.compareTo(QUIET) >= 0)) {
-          tell(action, e);
+        if (isTransient && (attempts >= MIN_ATTEMPTS || elapsed.compareTo(LOG_DELAY) >= 0)) {
+          logRetry(action, e);
         }
       }
-      sleep(pause);
-      pause = Duration.ofNanos(Math.min(2 * pause.toNanos(), LONGEST_PAUSE.toNanos()));
+      sleep(backoff);
+      backoff = Duration.ofNanos(Math.min(2 * backoff.toNanos(), MAX_BACKOFF.toNanos()));
     }
   }
 
-  private synchronized void tell(String action, TargetException failure) {
+  private synchronized void logRetry(String action, TargetException failure) {
     long now = clock.nanoTime();
-    if (now - tellAtNanos >= 0) {
-      tellAtNanos = now + TELL_EVERY.toNanos();
+    if (now - nextLogNanos >= 0) {
+      nextLogNanos = now + LOG_INTERVAL.toNanos();
       log.accept(
           "trying for up to %d minutes to %s: %s"
-              .formatted(PATIENCE.toMinutes(), action, failure.getMessage()));
+              .formatted(TIMEOUT.toMinutes(), action, failure.getMessage()));
     }
   }
 
-  private void sleep(Duration pause) throws InterruptedIOException {
+  private void sleep(Duration backoff) throws InterruptedIOException {
     try {
-      sleeper.sleep(pause);
+      sleeper.sleep(backoff);
     } catch (InterruptedException _) {
       throw new InterruptedIOException("the wait for the target was interrupted");
     }

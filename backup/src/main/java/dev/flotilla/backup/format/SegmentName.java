@@ -71,7 +71,7 @@ public record SegmentName(
     return lastCutMillis > 0;
   }
 
-  public String object() {
+  public String objectName() {
     return String.format(
         Locale.ROOT,
         "%s%s/%012d-%012d%s",

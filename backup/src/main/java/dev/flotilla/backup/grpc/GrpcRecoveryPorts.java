@@ -55,45 +55,45 @@ import org.jspecify.annotations.Nullable;
  * and to the metadata group ({@code meta}). Not thread-safe.
  */
 public final class GrpcRecoveryPorts implements RecoveryPorts, AutoCloseable {
-  private static final Duration CALL = Duration.ofSeconds(30);
+  private static final Duration CALL_TIMEOUT = Duration.ofSeconds(30);
 
   /**
    * The timeout for copying a replica, for which the node flushes its state and may copy its whole
    * log.
    */
-  private static final Duration COPY = Duration.ofMinutes(10);
+  private static final Duration COPY_TIMEOUT = Duration.ofMinutes(10);
 
-  private final Layout file;
+  private final Layout configuredLayout;
   private final Map<Integer, String> addresses;
   private final GrpcClusterAdmin admin;
   private final Network network;
-  private final Duration answerTimeout;
+  private final Duration responseTimeout;
   private final Map<String, ManagedChannel> channels = new HashMap<>();
-  private final List<GrpcSeedNode> founders = new ArrayList<>();
+  private final List<GrpcSeedNode> seedNodes = new ArrayList<>();
 
   /** The addresses of the nodes that have responded, by node id. */
-  private final SortedMap<Integer, String> answering = new TreeMap<>();
+  private final SortedMap<Integer, String> respondingNodes = new TreeMap<>();
 
   private @Nullable MetaConnection meta;
 
   /**
    * Creates an instance. The caller closes the admin client and the network.
    *
-   * @param file the nodes and groups that the cluster configuration file defines
+   * @param configuredLayout the nodes and groups that the cluster configuration file defines
    * @param addresses the gRPC address of each node in that file
-   * @param answerTimeout the time after which an unresponsive node counts as down
+   * @param responseTimeout the time after which an unresponsive node counts as down
    */
   public GrpcRecoveryPorts(
-      Layout file,
+      Layout configuredLayout,
       Map<Integer, String> addresses,
       GrpcClusterAdmin admin,
       Network network,
-      Duration answerTimeout) {
+      Duration responseTimeout) {
     this.addresses = addresses;
     this.admin = admin;
     this.network = network;
-    this.answerTimeout = answerTimeout;
-    this.file = file;
+    this.responseTimeout = responseTimeout;
+    this.configuredLayout = configuredLayout;
   }
 
   @Override
@@ -103,54 +103,54 @@ public final class GrpcRecoveryPorts implements RecoveryPorts, AutoCloseable {
 
   @Override
   public SortedMap<Integer, NodeStatus> statuses(SortedMap<Integer, String> addresses) {
-    Deadline deadline = Deadline.after(answerTimeout.toNanos(), TimeUnit.NANOSECONDS);
-    Map<Integer, CompletableFuture<NodeAnswer>> asked = new TreeMap<>();
+    Deadline deadline = Deadline.after(responseTimeout.toNanos(), TimeUnit.NANOSECONDS);
+    Map<Integer, CompletableFuture<NodeAnswer>> requests = new TreeMap<>();
     addresses.forEach((node, address) ->
-        asked.put(node, admin.status(address, StatusRequest.getDefaultInstance(), deadline)));
-    SortedMap<Integer, NodeStatus> answers = new TreeMap<>();
-    asked.forEach((node, answer) -> {
-      if (answer.join() instanceof NodeAnswer.Answered(NodeStatus status)
+        requests.put(node, admin.status(address, StatusRequest.getDefaultInstance(), deadline)));
+    SortedMap<Integer, NodeStatus> responses = new TreeMap<>();
+    requests.forEach((node, response) -> {
+      if (response.join() instanceof NodeAnswer.Answered(NodeStatus status)
           && status.getNode() == node
-          && status.getCluster().equals(file.clusterId())) {
-        answers.put(node, status);
-        answering.put(node, addresses.get(node));
+          && status.getCluster().equals(configuredLayout.clusterId())) {
+        responses.put(node, status);
+        respondingNodes.put(node, addresses.get(node));
       }
     });
-    return answers;
+    return responses;
   }
 
   @Override
   public Inspection inspect(String address) throws IOException {
-    return call(address, CALL, node -> node.inspect(InspectRequest.getDefaultInstance()));
+    return call(address, CALL_TIMEOUT, node -> node.inspect(InspectRequest.getDefaultInstance()));
   }
 
   @Override
-  public SlotReport slots(String address, int group) throws IOException {
+  public SlotReport readSlots(String address, int group) throws IOException {
     ReadSlotsRequest request = ReadSlotsRequest.newBuilder().setGroup(group).build();
-    return call(address, CALL, node -> node.readSlots(request));
+    return call(address, CALL_TIMEOUT, node -> node.readSlots(request));
   }
 
   @Override
-  public ReplicaCopy copy(String address, int group, boolean stateOnly) throws IOException {
+  public ReplicaCopy copyReplica(String address, int group, boolean stateOnly) throws IOException {
     CopyReplicaRequest request =
         CopyReplicaRequest.newBuilder().setGroup(group).setStateOnly(stateOnly).build();
-    return call(address, COPY, node -> node.copyReplica(request));
+    return call(address, COPY_TIMEOUT, node -> node.copyReplica(request));
   }
 
   @Override
-  public ByteString read(String address, ReadCopyRequest request) throws IOException {
-    return call(address, CALL, node -> node.readCopy(request)).getData();
+  public ByteString readCopy(String address, ReadCopyRequest request) throws IOException {
+    return call(address, CALL_TIMEOUT, node -> node.readCopy(request)).getData();
   }
 
   @Override
-  public void drop(String address, String folder) throws IOException {
-    DropCopyRequest request = DropCopyRequest.newBuilder().setFolder(folder).build();
-    call(address, answerTimeout, node -> node.dropCopy(request));
+  public void dropCopy(String address, String directory) throws IOException {
+    DropCopyRequest request = DropCopyRequest.newBuilder().setFolder(directory).build();
+    call(address, responseTimeout, node -> node.dropCopy(request));
   }
 
   @Override
-  public ReplicaCopy stop(String address, ReplicaCopy read) throws IOException {
-    return call(address, COPY, node -> node.stopReplica(read));
+  public ReplicaCopy stopReplica(String address, ReplicaCopy expected) throws IOException {
+    return call(address, COPY_TIMEOUT, node -> node.stopReplica(expected));
   }
 
   private <T> T call(String address, Duration timeout, Function<RecoveryBlockingStub, T> method)
@@ -162,30 +162,30 @@ public final class GrpcRecoveryPorts implements RecoveryPorts, AutoCloseable {
     try {
       return method.apply(RecoveryGrpc.newBlockingStub(channel).withDeadlineAfter(timeout));
     } catch (StatusRuntimeException e) {
-      String why = Objects.requireNonNullElse(e.getStatus().getDescription(), e.getMessage());
-      throw new IOException("the node at " + address + " failed: " + why, e);
+      String detail = Objects.requireNonNullElse(e.getStatus().getDescription(), e.getMessage());
+      throw new IOException("the node at " + address + " failed: " + detail, e);
     }
   }
 
   @Override
   public SeedNode seedNode(String name, String address) {
-    founders.add(new GrpcSeedNode(name, address, network));
-    return founders.getLast();
+    seedNodes.add(new GrpcSeedNode(name, address, network));
+    return seedNodes.getLast();
   }
 
   @Override
   public ClusterState readMeta() throws IOException {
-    return inMeta(StateStore.in(store()).read());
+    return awaitMeta(StateStore.backedBy(store()).read());
   }
 
   @Override
   public BackupRecord readBackupRecord() throws IOException {
-    return BackupRecords.parse(inMeta(store().get(BackupRecords.KEY)));
+    return BackupRecords.parse(awaitMeta(store().get(BackupRecords.KEY)));
   }
 
   @Override
   public boolean commit(StateChange change) throws IOException {
-    return inMeta(StateStore.in(store()).commit(change)).isPresent();
+    return awaitMeta(StateStore.backedBy(store()).commit(change)).isPresent();
   }
 
   /**
@@ -194,12 +194,12 @@ public final class GrpcRecoveryPorts implements RecoveryPorts, AutoCloseable {
    */
   private MetaStore store() {
     if (meta == null) {
-      MetaConnection made = new MetaConnection(file, network);
-      meta = made;
-      answering.values().stream()
+      MetaConnection connection = new MetaConnection(configuredLayout, network);
+      meta = connection;
+      respondingNodes.values().stream()
           .map(address ->
-              LayoutRefresh.layoutOf(address, network, answerTimeout)
-                  .thenAccept(layout -> LayoutRefresh.teach(made.router(), layout))
+              LayoutRefresh.fetchLayout(address, network, responseTimeout)
+                  .thenAccept(layout -> LayoutRefresh.updateRouter(connection.router(), layout))
                   .exceptionally(_ -> null))
           .toList()
           .forEach(CompletableFuture::join);
@@ -207,9 +207,9 @@ public final class GrpcRecoveryPorts implements RecoveryPorts, AutoCloseable {
     return meta.store();
   }
 
-  private static <T> T inMeta(CompletableFuture<T> answer) throws IOException {
+  private static <T> T awaitMeta(CompletableFuture<T> response) throws IOException {
     try {
-      return answer.join();
+      return response.join();
     } catch (CompletionException e) {
       Throwable cause = Objects.requireNonNullElse(e.getCause(), e);
       throw new IOException("the group meta does not answer: " + cause.getMessage(), cause);
@@ -236,7 +236,7 @@ public final class GrpcRecoveryPorts implements RecoveryPorts, AutoCloseable {
     if (meta != null) {
       meta.close();
     }
-    founders.forEach(GrpcSeedNode::close);
+    seedNodes.forEach(GrpcSeedNode::close);
     channels.values().forEach(ManagedChannel::shutdownNow);
   }
 }

@@ -54,14 +54,14 @@ public record S3Settings(
   /**
    * The TLS trust and proxy settings for reaching the server. Each component may be empty.
    *
-   * @param authorities the path of a file with the CA certificates to trust
+   * @param caBundle the path of a file with the CA certificates to trust
    * @param noProxy the hosts that are reached directly
    */
-  public record Route(String authorities, String httpProxy, String httpsProxy, String noProxy) {
+  public record Route(String caBundle, String httpProxy, String httpsProxy, String noProxy) {
     /** Omits the proxy URLs, which may contain passwords. */
     @Override
     public String toString() {
-      return "Route[" + authorities + "]";
+      return "Route[" + caBundle + "]";
     }
   }
 

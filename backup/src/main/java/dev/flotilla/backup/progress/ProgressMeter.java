@@ -7,7 +7,7 @@ import java.util.function.LongSupplier;
 
 /** Tracks the progress, in bytes, of a sequence of long-running steps. Thread-safe. */
 public final class ProgressMeter {
-  private static final long REPORT_EVERY_NANOS = Duration.ofMillis(200).toNanos();
+  private static final long REPORT_INTERVAL_NANOS = Duration.ofMillis(200).toNanos();
 
   /**
    * The progress of the current step.
@@ -25,7 +25,7 @@ public final class ProgressMeter {
   private String step = "";
   private long total;
   private long done;
-  private long beganNanos;
+  private long startNanos;
   private long reportedNanos;
 
   /**
@@ -50,14 +50,14 @@ public final class ProgressMeter {
     step = name;
     total = totalBytes;
     done = 0;
-    beganNanos = nanoTime.getAsLong();
-    report(beganNanos, false);
+    startNanos = nanoTime.getAsLong();
+    report(startNanos, false);
   }
 
   public synchronized void advance(long bytes) {
     done += bytes;
     long now = nanoTime.getAsLong();
-    if (!step.isEmpty() && now - reportedNanos >= REPORT_EVERY_NANOS) {
+    if (!step.isEmpty() && now - reportedNanos >= REPORT_INTERVAL_NANOS) {
       report(now, false);
     }
   }
@@ -75,7 +75,7 @@ public final class ProgressMeter {
     long shownTotal = total == 0 ? 0 : Math.max(total, done);
     Optional<Duration> left = Optional.empty();
     if (done > 0 && total > 0 && !ended) {
-      double nanosPerByte = (double) (now - beganNanos) / done;
+      double nanosPerByte = (double) (now - startNanos) / done;
       left = Optional.of(Duration.ofNanos((long) (nanosPerByte * (shownTotal - done))));
     }
     listener.accept(new Report(step, done, shownTotal, left, ended));

@@ -2,7 +2,7 @@ package dev.flotilla.backup.recover;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.backup.archive.Archive;
-import dev.flotilla.backup.archive.Detour;
+import dev.flotilla.backup.archive.DamageFallback;
 import dev.flotilla.backup.archive.Generation;
 import dev.flotilla.backup.archive.Lineage;
 import dev.flotilla.backup.archive.RestorePoint;
@@ -33,13 +33,14 @@ import java.util.function.Function;
  * one), which is checked against the metadata group ({@code meta}).
  *
  * @param end the restore point at the end of the archived log
- * @param isNamed whether the operator chose the generation with {@code --generation}
+ * @param isExplicitGeneration whether the operator chose the generation with {@code --generation}
  */
-public record ArchivedLog(Archive archive, RestorePoint end, boolean isNamed) {
-  private static final String DOWNLOAD = "download";
+public record ArchivedLog(Archive archive, RestorePoint end, boolean isExplicitGeneration) {
+  private static final String DOWNLOAD_DIRECTORY = "download";
 
   /** Rejects an archive of another cluster, or of another generation of this cluster. */
-  void requireOf(String cluster, ClusterState state, Workspace workspace) throws IOException {
+  void requireSameCluster(String cluster, ClusterState state, Workspace workspace)
+      throws IOException {
     String location = archive.store().location();
     if (!end.backup().getCluster().equals(cluster)) {
       throw new RecoveryRefused(
@@ -50,16 +51,23 @@ public record ArchivedLog(Archive archive, RestorePoint end, boolean isNamed) {
     for (GroupBackup meta : end.groups()) {
       if (meta.getName().equals(GroupView.META) && meta.getFilesCount() > 0) {
         var _ =
-            read(way -> {
+            read(point -> {
               archive.fetchCheckpoint(
-                  way, groupIn(way, meta), workspace.disk(), DOWNLOAD, ProgressMeter.silent());
-              return way;
+                  point,
+                  groupIn(point, meta),
+                  workspace.disk(),
+                  DOWNLOAD_DIRECTORY,
+                  ProgressMeter.silent());
+              return point;
             });
         try (Replay replay =
             new Replay(workspace, meta.getGroup(), meta.getName(), meta.getKind())) {
-          replay.install(DOWNLOAD);
-          requireHistory(
-              key -> MvccRestore.valueOf(replay.engine(), key), state, location, isNamed);
+          replay.install(DOWNLOAD_DIRECTORY);
+          requireSameHistory(
+              key -> MvccRestore.valueOf(replay.engine(), key),
+              state,
+              location,
+              isExplicitGeneration);
         }
       }
     }
@@ -72,11 +80,11 @@ public record ArchivedLog(Archive archive, RestorePoint end, boolean isNamed) {
    *
    * @param archived reads a key of the archived metadata group
    */
-  static void requireHistory(
+  static void requireSameHistory(
       Function<String, Optional<ByteString>> archived,
       ClusterState state,
       String location,
-      boolean isNamed)
+      boolean isExplicitGeneration)
       throws IOException {
     Optional<ByteString> generation =
         Optional.ofNullable(state.copy().entries().get(StateKeys.GENERATION))
@@ -86,14 +94,15 @@ public record ArchivedLog(Archive archive, RestorePoint end, boolean isNamed) {
           "A restore lies between this cluster and the newest backups in %s.".formatted(location),
           "Name this cluster's backups with --generation, or leave out --archive.");
     }
-    boolean sharesFolder = false;
+    boolean sharesDataDirectory = false;
     for (NodeSpec node : state.nodes().values()) {
-      ByteString then = archived.apply(StateKeys.NODES + node.getId()).orElse(ByteString.EMPTY);
-      sharesFolder |=
+      ByteString archivedSpec =
+          archived.apply(StateKeys.NODES + node.getId()).orElse(ByteString.EMPTY);
+      sharesDataDirectory |=
           node.getIncarnation() != 0
-              && NodeSpec.parseFrom(then).getIncarnation() == node.getIncarnation();
+              && NodeSpec.parseFrom(archivedSpec).getIncarnation() == node.getIncarnation();
     }
-    if (!sharesFolder && !isNamed) {
+    if (!sharesDataDirectory && !isExplicitGeneration) {
       throw new RecoveryRefused(
           ("The backups in %s know none of this cluster's disks, so they may be of an earlier"
                   + " cluster with its name.")
@@ -105,39 +114,39 @@ public record ArchivedLog(Archive archive, RestorePoint end, boolean isNamed) {
   /**
    * Rejects an archive that extends beyond the state to which the metadata group was rolled back.
    */
-  void requireKnownTo(RecoveryPorts ports) throws IOException {
-    if (isNamed) {
+  void requireNotAheadOfCluster(RecoveryPorts ports) throws IOException {
+    if (isExplicitGeneration) {
       return;
     }
     // List the archive first, so that the record covers everything that a running backup service
     // has written to that listing.
-    Generation found = archive.generation(end.generation());
+    Generation generation = archive.generation(end.generation());
     BackupRecord record = ports.readBackupRecord();
-    if (ObjectNames.generation(record.getGeneration()).equals(found.name())
-        && Lineage.isBeyond(found, record, found.inventory().getLease())) {
-      throw otherHistory("has cuts that this cluster does not know");
+    if (ObjectNames.generation(record.getGeneration()).equals(generation.name())
+        && Lineage.isAheadOfRecord(generation, record, generation.inventory().getLease())) {
+      throw divergedHistory("has cuts that this cluster does not know");
     }
   }
 
-  RecoveryRefused otherHistory(String sign) {
+  RecoveryRefused divergedHistory(String evidence) {
     return new RecoveryRefused(
         "The archive in %s %s, as after the nodes' folders were put back from a copy."
-            .formatted(archive.store().place(), sign),
+            .formatted(archive.store().canonicalLocation(), evidence),
         "Leave out --archive. To use it all the same, add --generation %s."
             .formatted(end.generation()));
   }
 
-  private <R> R read(Detour.Reader<R> reader) throws IOException {
+  private <R> R read(DamageFallback.Reader<R> reader) throws IOException {
     List<Generation> generation = archive.generations(end.generation());
-    return Detour.of(archive, generation).read(end, reader);
+    return DamageFallback.of(archive, generation).read(end, reader);
   }
 
   /**
    * Returns the group's checkpoint in a point that may start from an earlier backup. Every such
    * fallback point contains all groups.
    */
-  private static GroupBackup groupIn(RestorePoint way, GroupBackup group) {
-    return way.groups().stream()
+  private static GroupBackup groupIn(RestorePoint point, GroupBackup group) {
+    return point.groups().stream()
         .filter(it -> it.getGroup() == group.getGroup())
         .findFirst()
         .orElseThrow();
@@ -146,14 +155,14 @@ public record ArchivedLog(Archive archive, RestorePoint end, boolean isNamed) {
   /**
    * Returns a group's archived log, or empty if the group was created after the end of the archive.
    */
-  Optional<LogSource> of(int group) {
+  Optional<LogSource> logOf(int group) {
     return end.groups().stream()
         .filter(backup -> backup.getGroup() == group)
         .findFirst()
-        .map(backup -> new OfGroup(this, backup));
+        .map(backup -> new GroupLog(this, backup));
   }
 
-  private record OfGroup(ArchivedLog log, GroupBackup backup) implements LogSource {
+  private record GroupLog(ArchivedLog log, GroupBackup backup) implements LogSource {
     @Override
     public String description() {
       return "the archive in " + log.archive.store().location();
@@ -178,9 +187,9 @@ public record ArchivedLog(Archive archive, RestorePoint end, boolean isNamed) {
     @Override
     public Replay replay(GroupSpec group, Workspace workspace, ProgressMeter progress)
         throws IOException {
-      return log.read(way ->
+      return log.read(point ->
               ReplayedGroups.of(
-                  log.archive, way, List.of(groupIn(way, backup)), workspace, progress))
+                  log.archive, point, List.of(groupIn(point, backup)), workspace, progress))
           .all()
           .getFirst();
     }

@@ -44,7 +44,7 @@ record ClusterSurvey(
   private static final int MAX_ROUNDS = 4;
 
   /** Queries all nodes, and refuses the recovery if a node declared lost responds. */
-  static ClusterSurvey take(RecoveryPorts ports, List<String> lostNames) throws IOException {
+  static ClusterSurvey collect(RecoveryPorts ports, List<String> lostNames) throws IOException {
     SortedMap<Integer, String> addresses = new TreeMap<>();
     SortedMap<Integer, NodeStatus> statuses = new TreeMap<>();
     SortedMap<Integer, Inspection> inspections = new TreeMap<>();
@@ -52,10 +52,10 @@ record ClusterSurvey(
     Optional<ClusterState> state = Optional.empty();
     for (int round = 0; round < MAX_ROUNDS && !next.isEmpty(); round++) {
       addresses.putAll(next);
-      for (Map.Entry<Integer, NodeStatus> answer : ports.statuses(next).entrySet()) {
-        requireRelease(answer.getValue());
-        statuses.put(answer.getKey(), answer.getValue());
-        inspections.put(answer.getKey(), ports.inspect(next.getOrDefault(answer.getKey(), "")));
+      for (Map.Entry<Integer, NodeStatus> response : ports.statuses(next).entrySet()) {
+        requireSupportedRelease(response.getValue());
+        statuses.put(response.getKey(), response.getValue());
+        inspections.put(response.getKey(), ports.inspect(next.getOrDefault(response.getKey(), "")));
       }
       state = newestIn(inspections.values());
       next = new TreeMap<>();
@@ -66,7 +66,7 @@ record ClusterSurvey(
         }
       }
     }
-    ClusterState known = state.orElseThrow(() -> nothingLeft(statuses.isEmpty()));
+    ClusterState known = state.orElseThrow(() -> noSurvivors(statuses.isEmpty()));
     if (known.level() < Levels.V0_2) {
       throw new RecoveryRefused(
           "The cluster is still at the level of release 0.1, which cannot be recovered.",
@@ -74,30 +74,30 @@ record ClusterSurvey(
     }
     return new ClusterSurvey(
             known, addresses, new NodeReports(statuses), inspections, new TreeSet<>())
-        .givingUp(lostNames);
+        .withLostNodes(lostNames);
   }
 
   /** Returns a copy with the metadata group's state, which the nodes may not have seen yet. */
-  ClusterSurvey with(ClusterState newer, List<String> lostNames) {
-    return new ClusterSurvey(newer, addresses, reports, inspections, lost).givingUp(lostNames);
+  ClusterSurvey withState(ClusterState newer, List<String> lostNames) {
+    return new ClusterSurvey(newer, addresses, reports, inspections, lost).withLostNodes(lostNames);
   }
 
   /** Queries the nodes again, and returns a copy with their current statuses. */
-  ClusterSurvey askAgain(RecoveryPorts ports) {
-    NodeReports now = new NodeReports(ports.statuses(addresses));
-    return new ClusterSurvey(state, addresses, now, inspections, lost).requireLostNodesOff();
+  ClusterSurvey refresh(RecoveryPorts ports) {
+    NodeReports current = new NodeReports(ports.statuses(addresses));
+    return new ClusterSurvey(state, addresses, current, inspections, lost).requireLostNodesDown();
   }
 
-  private ClusterSurvey givingUp(List<String> names) {
+  private ClusterSurvey withLostNodes(List<String> names) {
     SortedSet<Integer> all = new TreeSet<>();
     names.forEach(name -> all.add(node(name).getId()));
     state.nodes().values().stream()
         .filter(node -> isRemoved(node) && !hasReturned(node))
         .forEach(node -> all.add(node.getId()));
-    return new ClusterSurvey(state, addresses, reports, inspections, all).requireLostNodesOff();
+    return new ClusterSurvey(state, addresses, reports, inspections, all).requireLostNodesDown();
   }
 
-  private static void requireRelease(NodeStatus node) {
+  private static void requireSupportedRelease(NodeStatus node) {
     if (node.getNewestLevel() < Levels.V0_3) {
       throw new RecoveryRefused(
           node.getName() + " runs a release before 0.3, which cannot take part in a recovery.",
@@ -112,9 +112,9 @@ record ClusterSurvey(
         .flatMap(layout -> ClusterState.of(MetaCopy.of(layout)));
   }
 
-  private static RecoveryRefused nothingLeft(boolean silent) {
+  private static RecoveryRefused noSurvivors(boolean noneResponded) {
     return new RecoveryRefused(
-        silent
+        noneResponded
             ? "No node of the cluster answers."
             : "No node that answers has data of the cluster.",
         "Start the nodes that are left. If none is, see flotilla restore.");
@@ -136,8 +136,8 @@ record ClusterSurvey(
         .isPresent();
   }
 
-  private ClusterSurvey requireLostNodesOff() {
-    List<Integer> running = lost.stream().filter(reports::answers).toList();
+  private ClusterSurvey requireLostNodesDown() {
+    List<Integer> running = lost.stream().filter(reports::hasResponded).toList();
     if (!running.isEmpty()) {
       throw new RecoveryRefused(
           "%s %s, so %s not lost."
@@ -197,12 +197,12 @@ record ClusterSurvey(
   }
 
   String names(Collection<Integer> nodes) {
-    return and(nodes.stream().map(this::name).toList());
+    return joinNames(nodes.stream().map(this::name).toList());
   }
 
   /** Joins names in the form {@code n1, n2 and n3}. */
-  static String and(List<String> words) {
-    List<String> first = new ArrayList<>(words);
+  static String joinNames(List<String> names) {
+    List<String> first = new ArrayList<>(names);
     String last = first.isEmpty() ? "" : first.removeLast();
     return first.isEmpty() ? last : String.join(", ", first) + " and " + last;
   }

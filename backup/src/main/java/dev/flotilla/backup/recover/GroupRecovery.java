@@ -4,7 +4,7 @@ import dev.flotilla.backup.progress.ProgressMeter;
 import dev.flotilla.backup.replay.Replay;
 import dev.flotilla.backup.replay.Workspace;
 import dev.flotilla.client.routing.GroupView;
-import dev.flotilla.control.planner.NodeChoice;
+import dev.flotilla.control.planner.NodeSelector;
 import dev.flotilla.proto.client.v1.GroupKind;
 import dev.flotilla.proto.control.v1.GroupSpec;
 import dev.flotilla.proto.control.v1.NodeSpec;
@@ -39,42 +39,42 @@ public record GroupRecovery(
    *     the request accepts
    */
   public RecoveryPlan plan(RecoveryRequest request) throws IOException {
-    ClusterSurvey survey = ClusterSurvey.take(ports, request.lost());
+    ClusterSurvey survey = ClusterSurvey.collect(ports, request.lost());
     boolean isMeta = request.group().equals(GroupView.META);
     if (!isMeta) {
-      requireMeta(survey, request);
-      survey = survey.with(ports.readMeta(), request.lost());
+      requireMetaQuorum(survey, request);
+      survey = survey.withState(ports.readMeta(), request.lost());
     }
     GroupSpec group = survey.group(request.group());
-    GroupStanding standing = GroupStanding.of(survey, group.getId());
-    if (standing.leader().isPresent()) {
-      Optional<RecoveryPlan> other = isMeta ? ForgottenMoves.find(ports) : Optional.empty();
-      if (other.isPresent()) {
-        return other.get();
+    QuorumStatus quorum = QuorumStatus.of(survey, group.getId());
+    if (quorum.leader().isPresent()) {
+      Optional<RecoveryPlan> repair = isMeta ? LostMoveRepair.find(ports) : Optional.empty();
+      if (repair.isPresent()) {
+        return repair.get();
       }
-      if (isRecovered(survey, group, standing, request)) {
-        return new Recovered(survey, group);
+      if (isRecovered(survey, group, quorum, request)) {
+        return new AlreadyRecovered(survey, group);
       }
     }
-    standing.requireLost(survey);
+    quorum.requireQuorumLost(survey);
     if (archive != null) {
       String cluster = survey.reports().nodes().firstEntry().getValue().getCluster();
-      archive.requireOf(cluster, survey.state(), workspace);
+      archive.requireSameCluster(cluster, survey.state(), workspace);
       if (!isMeta) {
-        archive.requireKnownTo(ports);
+        archive.requireNotAheadOfCluster(ports);
       }
     }
-    Remains remains = new Remains(ports, survey, archive, workspace, progress);
+    SurvivingLogs survivingLogs = new SurvivingLogs(ports, survey, archive, workspace, progress);
     try {
-      return new NewHistory(survey, group, standing, remains, request);
+      return new RebootstrapPlan(survey, group, quorum, survivingLogs, request);
     } catch (IOException | RuntimeException e) {
-      remains.close();
+      survivingLogs.close();
       throw e;
     }
   }
 
-  private static void requireMeta(ClusterSurvey survey, RecoveryRequest request) {
-    if (!GroupStanding.of(survey, survey.group(GroupView.META).getId()).hasQuorum()) {
+  private static void requireMetaQuorum(ClusterSurvey survey, RecoveryRequest request) {
+    if (!QuorumStatus.of(survey, survey.group(GroupView.META).getId()).hasQuorum()) {
       survey.group(request.group());
       throw new RecoveryRefused(
           "meta has no majority either, and says which slots and members a group has.",
@@ -88,22 +88,22 @@ public record GroupRecovery(
    * change.
    */
   private static boolean isRecovered(
-      ClusterSurvey survey, GroupSpec group, GroupStanding standing, RecoveryRequest request) {
+      ClusterSurvey survey, GroupSpec group, QuorumStatus quorum, RecoveryRequest request) {
     // A recovered log starts at a very high index, which is derived from the clock.
     boolean hasNewHistory =
         survey.replicas(group.getId()).values().stream()
             .anyMatch(replica -> replica.getFirstIndex() > Integer.MAX_VALUE);
     return hasNewHistory
         && request.lost().stream().map(survey::node).allMatch(ClusterSurvey::isRemoved)
-        && standing.voters().stream().noneMatch(survey.lost()::contains);
+        && quorum.voters().stream().noneMatch(survey.lost()::contains);
   }
 
-  private record Recovered(ClusterSurvey survey, GroupSpec group) implements RecoveryPlan {
+  private record AlreadyRecovered(ClusterSurvey survey, GroupSpec group) implements RecoveryPlan {
     @Override
     public List<String> describe() {
       List<String> lines = new ArrayList<>();
       lines.add(group.getName() + " has a leader and no lost member. There is nothing to do.");
-      lines.addAll(otherGroups(survey, group));
+      lines.addAll(describeOtherGroups(survey, group));
       return lines;
     }
 
@@ -113,28 +113,28 @@ public record GroupRecovery(
     }
 
     @Override
-    public List<String> carryOut() {
+    public List<String> execute() {
       return describe();
     }
   }
 
   /** Describes how the loss of the nodes affects the other groups. */
-  private static List<String> otherGroups(ClusterSurvey survey, GroupSpec recovered) {
+  private static List<String> describeOtherGroups(ClusterSurvey survey, GroupSpec recovered) {
     List<String> lost = new ArrayList<>();
     List<String> reduced = new ArrayList<>();
     for (int group : survey.state().groups().keySet()) {
-      GroupStanding standing = GroupStanding.of(survey, group);
+      QuorumStatus quorum = QuorumStatus.of(survey, group);
       if (group != recovered.getId()
-          && (standing.voters().stream().anyMatch(survey.lost()::contains)
-              || (!standing.hasQuorum() && standing.unexplained().isEmpty()))) {
-        (standing.hasQuorum() ? reduced : lost).add(standing.name());
+          && (quorum.voters().stream().anyMatch(survey.lost()::contains)
+              || (!quorum.hasQuorum() && quorum.unaccountedVoters().isEmpty()))) {
+        (quorum.hasQuorum() ? reduced : lost).add(quorum.name());
       }
     }
     List<String> lines = new ArrayList<>();
     if (!reduced.isEmpty()) {
       lines.add(
           "The lost members of %s are replaced by themselves, as far as there are nodes."
-              .formatted(ClusterSurvey.and(reduced)));
+              .formatted(ClusterSurvey.joinNames(reduced)));
     }
     lost.forEach(name ->
         lines.add(
@@ -146,72 +146,76 @@ public record GroupRecovery(
    * Chooses the recovered group's voters: the nodes that the operator named, or else the surviving
    * voters plus a replacement for each lost one.
    */
-  private static List<Integer> founders(
-      ClusterSurvey survey, GroupStanding standing, List<String> named, long bytes) {
-    SortedSet<Integer> founders = new TreeSet<>();
+  private static List<Integer> chooseVoters(
+      ClusterSurvey survey, QuorumStatus quorum, List<String> named, long bytes) {
+    SortedSet<Integer> initialVoters = new TreeSet<>();
     for (String name : named) {
       NodeSpec node = survey.node(name);
-      if (!survey.reports().answers(node.getId())) {
+      if (!survey.reports().hasResponded(node.getId())) {
         throw new RecoveryRefused(
-            name + " does not answer, so it cannot found " + standing.name() + ".", "");
+            name + " does not answer, so it cannot found " + quorum.name() + ".", "");
       }
-      founders.add(node.getId());
+      initialVoters.add(node.getId());
     }
     if (named.isEmpty()) {
-      standing.voters().stream()
-          .filter(survey.reports()::answers)
-          .limit(standing.size())
-          .forEach(founders::add);
-      NodeChoice choice = new NodeChoice(survey.state(), survey.reports());
-      for (int missing = standing.size() - founders.size(); missing > 0; missing--) {
-        choice.next(founders, bytes).ifPresent(node -> founders.add(node.getId()));
+      quorum.voters().stream()
+          .filter(survey.reports()::hasResponded)
+          .limit(quorum.size())
+          .forEach(initialVoters::add);
+      NodeSelector choice = new NodeSelector(survey.state(), survey.reports());
+      for (int missing = quorum.size() - initialVoters.size(); missing > 0; missing--) {
+        choice.selectNext(initialVoters, bytes).ifPresent(node -> initialVoters.add(node.getId()));
       }
     }
-    if (founders.isEmpty()) {
+    if (initialVoters.isEmpty()) {
       throw new RecoveryRefused(
-          "No node has room for " + standing.name() + ".", "Name its new members with --nodes.");
+          "No node has room for " + quorum.name() + ".", "Name its new members with --nodes.");
     }
-    return List.copyOf(founders);
+    return List.copyOf(initialVoters);
   }
 
-  private final class NewHistory implements RecoveryPlan {
+  private final class RebootstrapPlan implements RecoveryPlan {
     private final ClusterSurvey survey;
     private final GroupSpec group;
-    private final GroupStanding standing;
-    private final Remains remains;
+    private final QuorumStatus quorum;
+    private final SurvivingLogs survivingLogs;
     private final RecoveryRequest request;
 
     /** The surviving logs, newest first. */
     private final List<LogSource> logs;
 
     private final long stateMillis;
-    private final FirstState state;
-    private final List<Integer> founders;
+    private final InitialState state;
+    private final List<Integer> initialVoters;
     private final List<String> description = new ArrayList<>();
 
-    NewHistory(
+    RebootstrapPlan(
         ClusterSurvey survey,
         GroupSpec group,
-        GroupStanding standing,
-        Remains remains,
+        QuorumStatus quorum,
+        SurvivingLogs survivingLogs,
         RecoveryRequest request)
         throws IOException {
       this.survey = survey;
       this.group = group;
-      this.standing = standing;
-      this.remains = remains;
+      this.quorum = quorum;
+      this.survivingLogs = survivingLogs;
       this.request = request;
-      logs = remains.logs(group.getId());
-      Replay own = logs.isEmpty() ? null : remains.replayNewest(group, logs);
-      stateMillis = own == null ? 0 : own.machine().clockMillis();
-      long bytes = own == null ? 0 : own.machine().size().bytes();
-      founders = founders(survey, standing, request.founders(), bytes);
+      logs = survivingLogs.logs(group.getId());
+      Replay replayed = logs.isEmpty() ? null : survivingLogs.replayNewest(group, logs);
+      stateMillis = replayed == null ? 0 : replayed.machine().clockMillis();
+      long bytes = replayed == null ? 0 : replayed.machine().size().bytes();
+      initialVoters = chooseVoters(survey, quorum, request.initialVoters(), bytes);
       if (group.getKind() == GroupKind.GROUP_KIND_KV) {
-        state = KvFirstState.of(survey, group, own, remains, request.acceptEmpty(), progress);
+        state =
+            KvInitialState.of(
+                survey, group, replayed, survivingLogs, request.acceptEmpty(), progress);
       } else if (group.getName().equals(GroupView.META)) {
-        state = MetaFirstState.of(ports, survey, group, own, remains, request.acceptOpen());
+        state =
+            MetaInitialState.of(
+                ports, survey, group, replayed, survivingLogs, request.acceptOpenAccess());
       } else {
-        state = KeyspaceFirstState.of(group, own, request.acceptEmpty());
+        state = KeyspaceInitialState.of(group, replayed, request.acceptEmpty());
       }
       describeSource();
       description.addAll(state.notes());
@@ -221,7 +225,7 @@ public record GroupRecovery(
     private void describeSource() {
       description.add(
           "%s has lost its majority. Its voters were %s."
-              .formatted(group.getName(), survey.names(standing.voters())));
+              .formatted(group.getName(), survey.names(quorum.voters())));
       if (logs.isEmpty()) {
         description.add("Nothing is left of its log.");
         return;
@@ -241,7 +245,7 @@ public record GroupRecovery(
           "Its last write is of %s. %s"
               .formatted(
                   Instant.ofEpochMilli(stateMillis),
-                  standing.hasEveryWrite()
+                  quorum.hasEveryWrite()
                       ? "No acknowledged write is lost, because half of the voters are left."
                       : "Any later write is LOST, even if it was acknowledged."));
     }
@@ -249,7 +253,7 @@ public record GroupRecovery(
     private void describeNodes() {
       description.add(
           "%s is founded again on %s. Revisions jump ahead, and watchers start over."
-              .formatted(group.getName(), survey.names(founders)));
+              .formatted(group.getName(), survey.names(initialVoters)));
       List<Integer> removed =
           survey.state().nodes().values().stream()
               .filter(
@@ -265,7 +269,7 @@ public record GroupRecovery(
         // The upgrade cannot be finalized first, because finalizing needs every member.
         description.add("The upgrade is not finalized. Afterwards no node may go back to 0.2.");
       }
-      description.addAll(otherGroups(survey, group));
+      description.addAll(describeOtherGroups(survey, group));
     }
 
     @Override
@@ -274,29 +278,31 @@ public record GroupRecovery(
     }
 
     @Override
-    public List<String> carryOut() throws IOException {
-      Refounding steps = new Refounding(ports, survey, group, founders, workspace, progress);
+    public List<String> execute() throws IOException {
+      GroupRebootstrap steps =
+          new GroupRebootstrap(ports, survey, group, initialVoters, workspace, progress);
       AppliedPosition origin = steps.origin(state, logs, stateMillis, request.minFloor());
       String source = logs.isEmpty() ? "nothing" : logs.getFirst().description();
-      List<String> kept = steps.run(state, origin, source, remains.replicas(group.getId()));
+      List<String> kept = steps.run(state, origin, source, survivingLogs.replicas(group.getId()));
 
       List<String> lines = new ArrayList<>();
-      lines.add("%s serves again on %s.".formatted(group.getName(), survey.names(founders)));
+      lines.add("%s serves again on %s.".formatted(group.getName(), survey.names(initialVoters)));
       if (!kept.isEmpty()) {
-        lines.add("The old data stays in " + ClusterSurvey.and(kept) + " until you delete it.");
+        lines.add(
+            "The old data stays in " + ClusterSurvey.joinNames(kept) + " until you delete it.");
       }
-      if (founders.size() < standing.size()) {
+      if (initialVoters.size() < quorum.size()) {
         lines.add(
             "It has %d of its %d voters. Start more nodes, and add each: flotilla members add %s NODE"
-                .formatted(founders.size(), standing.size(), group.getName()));
+                .formatted(initialVoters.size(), quorum.size(), group.getName()));
       }
-      lines.addAll(otherGroups(survey, group));
+      lines.addAll(describeOtherGroups(survey, group));
       return lines;
     }
 
     @Override
     public void close() {
-      remains.close();
+      survivingLogs.close();
     }
   }
 }

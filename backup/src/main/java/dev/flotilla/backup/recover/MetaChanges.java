@@ -33,7 +33,7 @@ final class MetaChanges {
         .forEach((source, move) -> {
           if (move.getPhase() == MovePhase.MOVE_PHASE_COPYING
               && (source == group || move.getTarget() == group)) {
-            change.put(TableCorrection.decided(state, source));
+            change.put(TableCorrection.abortIfUndecided(state, source));
           }
         });
     return change;

@@ -21,7 +21,7 @@ public interface RecoveryPlan extends AutoCloseable {
    * Executes the plan, and returns sentences that describe the result and the remaining work. May
    * be called only once.
    */
-  List<String> carryOut() throws IOException;
+  List<String> execute() throws IOException;
 
   @Override
   default void close() {}

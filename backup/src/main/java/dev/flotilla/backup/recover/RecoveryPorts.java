@@ -34,20 +34,21 @@ public interface RecoveryPorts {
 
   Inspection inspect(String address) throws IOException;
 
-  SlotReport slots(String address, int group) throws IOException;
+  SlotReport readSlots(String address, int group) throws IOException;
 
-  ReplicaCopy copy(String address, int group, boolean stateOnly) throws IOException;
+  ReplicaCopy copyReplica(String address, int group, boolean stateOnly) throws IOException;
 
-  ByteString read(String address, ReadCopyRequest request) throws IOException;
+  ByteString readCopy(String address, ReadCopyRequest request) throws IOException;
 
-  void drop(String address, String folder) throws IOException;
+  void dropCopy(String address, String directory) throws IOException;
 
   /**
    * Stops and deletes a replica, and returns the permanent copy that the node keeps.
    *
-   * @param read an earlier copy; the node refuses if its log no longer ends at the same position
+   * @param expected an earlier copy; the node refuses if its log no longer ends at the same
+   *     position
    */
-  ReplicaCopy stop(String address, ReplicaCopy read) throws IOException;
+  ReplicaCopy stopReplica(String address, ReplicaCopy expected) throws IOException;
 
   /**
    * Returns a client that sends the seed (the recovered group's initial state) to one of the new

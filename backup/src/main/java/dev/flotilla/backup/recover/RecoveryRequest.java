@@ -7,16 +7,16 @@ import java.util.List;
  * name.
  *
  * @param lost the nodes that are permanently lost
- * @param founders the voters of the recovered group, or empty to choose them automatically
+ * @param initialVoters the voters of the recovered group, or empty to choose them automatically
  * @param acceptEmpty whether slots or an etcd keyspace with no surviving copy may start empty
- * @param acceptOpen whether the metadata group may start without its users and roles
+ * @param acceptOpenAccess whether the metadata group may start without its users and roles
  * @param minFloor the minimum value at which log indexes and revisions resume, or 0 to derive it
  *     from the clock
  */
 public record RecoveryRequest(
     String group,
     List<String> lost,
-    List<String> founders,
+    List<String> initialVoters,
     boolean acceptEmpty,
-    boolean acceptOpen,
+    boolean acceptOpenAccess,
     long minFloor) {}

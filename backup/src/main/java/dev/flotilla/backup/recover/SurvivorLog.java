@@ -23,14 +23,14 @@ import java.util.List;
  */
 public record SurvivorLog(String description, ReplicaCopy copy, Reader reader)
     implements LogSource {
-  private static final String DOWNLOAD = "download";
+  private static final String DOWNLOAD_DIRECTORY = "download";
 
   /** Reads from the node, as {@link ReplicaCopies#read} does. */
   public interface Reader {
     ByteString read(ReadCopyRequest request) throws IOException;
   }
 
-  private interface Chunks {
+  private interface ChunkConsumer {
     void accept(long offset, ByteString bytes) throws IOException;
   }
 
@@ -71,9 +71,10 @@ public record SurvivorLog(String description, ReplicaCopy copy, Reader reader)
       for (CopyFile file : filesIn(ReplicaCopies.LOG)) {
         ByteString.Output content = ByteString.newOutput();
         fetch(file, progress, (_, bytes) -> bytes.writeTo(content));
-        List<Entry> entries = ReplicaCopies.entriesOf(content.toByteString());
+        List<Entry> entries = ReplicaCopies.parseEntries(content.toByteString());
         replay.apply(
-            EntryPages.committed(entries.stream().filter(it -> it.index() <= last).toList()));
+            EntryPages.toCommittedEntries(
+                entries.stream().filter(it -> it.index() <= last).toList()));
       }
       replay.requirePosition(
           last, last == copy.getState().getIndex() ? copy.getState().getTerm() : termAt(last));
@@ -88,24 +89,26 @@ public record SurvivorLog(String description, ReplicaCopy copy, Reader reader)
   private void install(Replay replay, Workspace workspace, ProgressMeter progress)
       throws IOException {
     Disk disk = workspace.disk();
-    workspace.emptyFolder(DOWNLOAD);
+    workspace.createEmptyDirectory(DOWNLOAD_DIRECTORY);
     for (CopyFile file : filesIn(ReplicaCopies.STATE)) {
-      String path = DOWNLOAD + "/" + file.getName().substring(ReplicaCopies.STATE.length());
+      String path =
+          DOWNLOAD_DIRECTORY + "/" + file.getName().substring(ReplicaCopies.STATE.length());
       try (DiskFile out = disk.open(path, Disk.OpenMode.CREATE_NEW)) {
         fetch(file, progress, (offset, bytes) -> out.write(offset, bytes.asReadOnlyByteBuffer()));
       }
     }
-    replay.install(DOWNLOAD);
-    disk.deleteRecursively(DOWNLOAD);
+    replay.install(DOWNLOAD_DIRECTORY);
+    disk.deleteRecursively(DOWNLOAD_DIRECTORY);
     replay.requirePosition(copy.getState().getIndex(), copy.getState().getTerm());
     replay.requireHash(copy.getStateHash());
   }
 
-  private List<CopyFile> filesIn(String part) {
-    return copy.getFilesList().stream().filter(file -> file.getName().startsWith(part)).toList();
+  private List<CopyFile> filesIn(String prefix) {
+    return copy.getFilesList().stream().filter(file -> file.getName().startsWith(prefix)).toList();
   }
 
-  private void fetch(CopyFile file, ProgressMeter progress, Chunks chunks) throws IOException {
+  private void fetch(CopyFile file, ProgressMeter progress, ChunkConsumer consumer)
+      throws IOException {
     if (!ReplicaCopies.isFileName(file.getName())) {
       throw new IOException(description + " names an invalid file");
     }
@@ -116,7 +119,7 @@ public record SurvivorLog(String description, ReplicaCopy copy, Reader reader)
       if (bytes.isEmpty()) {
         throw new IOException("%s of %s is cut short".formatted(file.getName(), description));
       }
-      chunks.accept(offset, bytes);
+      consumer.accept(offset, bytes);
       offset += bytes.size();
       progress.advance(bytes.size());
     }

@@ -48,30 +48,33 @@ final class TableCorrection {
    *
    * @param moves the move records, by source group
    * @param reassigned the slots whose owner has changed
-   * @param forgotten the number of unfinished moves that had no record
+   * @param unrecordedMoves the number of unfinished moves that had no record
    */
   record Result(
-      ClusterLayout table, SortedMap<Integer, Move> moves, BitSet reassigned, int forgotten) {}
+      ClusterLayout table,
+      SortedMap<Integer, Move> moves,
+      BitSet reassigned,
+      int unrecordedMoves) {}
 
   private final ClusterState known;
   private final long epoch;
-  private final List<SlotClaims> serving;
-  private final List<SlotClaims> lost;
+  private final List<ReportedSlots> serving;
+  private final List<ReportedSlots> lost;
   private final SortedMap<Integer, Move> recorded = new TreeMap<>();
   private final int[] owners = new int[Slots.COUNT];
 
   /** The slots that have been assigned to a serving group. */
-  private final BitSet settled = new BitSet();
+  private final BitSet assigned = new BitSet();
 
   /** The moves that serving groups wait for, by id. */
-  private final SortedMap<Long, Move> open = new TreeMap<>();
+  private final SortedMap<Long, Move> openMoves = new TreeMap<>();
 
-  private TableCorrection(ClusterState known, List<SlotClaims> groups, long epoch) {
+  private TableCorrection(ClusterState known, List<ReportedSlots> groups, long epoch) {
     this.known = known;
     this.epoch = epoch;
-    this.serving = groups.stream().filter(SlotClaims::serves).toList();
-    this.lost = groups.stream().filter(group -> !group.serves()).toList();
-    known.moves().keySet().forEach(source -> recorded.put(source, decided(known, source)));
+    this.serving = groups.stream().filter(ReportedSlots::hasLeader).toList();
+    this.lost = groups.stream().filter(group -> !group.hasLeader()).toList();
+    known.moves().keySet().forEach(source -> recorded.put(source, abortIfUndecided(known, source)));
     IntStream.range(0, Slots.COUNT).forEach(slot -> owners[slot] = known.slots().groupOf(slot));
   }
 
@@ -82,14 +85,14 @@ final class TableCorrection {
    * @param groups all groups that can own slots; a group without surviving data has an empty report
    * @param epoch the corrected table's epoch, which must exceed all earlier ones
    */
-  static Result of(ClusterState known, List<SlotClaims> groups, long epoch) {
+  static Result of(ClusterState known, List<ReportedSlots> groups, long epoch) {
     return new TableCorrection(known, groups, epoch).correct();
   }
 
   /**
    * Returns the record of a group's outgoing move, changed to aborted if the move is still copying.
    */
-  static Move decided(ClusterState state, int source) {
+  static Move abortIfUndecided(ClusterState state, int source) {
     Move move = state.moves().getOrDefault(source, Move.getDefaultInstance());
     return move.getPhase() == MOVE_PHASE_COPYING
         ? move.toBuilder()
@@ -100,42 +103,45 @@ final class TableCorrection {
   }
 
   private Result correct() {
-    for (SlotClaims group : serving) {
+    for (ReportedSlots group : serving) {
       group.owned().stream()
           .filter(slot -> !group.frozen().get(slot))
-          .forEach(slot -> settle(slot, group.group()));
+          .forEach(slot -> assign(slot, group.group()));
     }
     // Process the newest move first, because it determines a slot's owner.
     serving.stream()
-        .filter(group -> SlotClaims.isOpen(group.outgoing()))
-        .sorted(Comparator.comparingLong((SlotClaims group) -> group.outgoing().getId()).reversed())
+        .filter(group -> ReportedSlots.isOpen(group.outgoing()))
+        .sorted(
+            Comparator.comparingLong((ReportedSlots group) -> group.outgoing().getId()).reversed())
         .forEach(this::decideOutgoing);
-    List<SlotClaims> targets =
+    List<ReportedSlots> targets =
         serving.stream()
-            .filter(group -> SlotClaims.isOpen(group.incoming()))
-            .filter(group -> !open.containsKey(group.incoming().getId()))
+            .filter(group -> ReportedSlots.isOpen(group.incoming()))
+            .filter(group -> !openMoves.containsKey(group.incoming().getId()))
             .toList();
     targets.forEach(this::commitIfReleased);
     IntStream.range(0, Slots.COUNT)
-        .filter(slot -> !settled.get(slot))
+        .filter(slot -> !assigned.get(slot))
         .forEach(slot -> owners[slot] = lostOwnerOf(slot));
-    for (SlotClaims target : targets) {
+    for (ReportedSlots target : targets) {
       MoveSide side = target.incoming();
       int source = sourceOf(side).orElse(owners[side.getSlots(0)]);
-      open.putIfAbsent(side.getId(), record(side, source, target.group(), MOVE_PHASE_ABORTED));
+      openMoves.putIfAbsent(
+          side.getId(), moveRecord(side, source, target.group(), MOVE_PHASE_ABORTED));
     }
     SortedMap<Integer, Move> moves = moves();
     BitSet reassigned = new BitSet();
     IntStream.range(0, Slots.COUNT)
         .filter(slot -> owners[slot] != known.slots().groupOf(slot))
         .forEach(reassigned::set);
-    int forgotten = (int) open.keySet().stream().filter(id -> recordOf(id).isEmpty()).count();
-    return new Result(table(moves, reassigned), moves, reassigned, forgotten);
+    int unrecordedMoves =
+        (int) openMoves.keySet().stream().filter(id -> recordOf(id).isEmpty()).count();
+    return new Result(table(moves, reassigned), moves, reassigned, unrecordedMoves);
   }
 
-  private void settle(int slot, int owner) {
-    if (!settled.get(slot)) {
-      settled.set(slot);
+  private void assign(int slot, int owner) {
+    if (!assigned.get(slot)) {
+      assigned.set(slot);
       owners[slot] = owner;
     }
   }
@@ -153,52 +159,52 @@ final class TableCorrection {
         .anyMatch(move -> move.getId() == id && move.getPhase() == phase);
   }
 
-  private Optional<SlotClaims> groupWith(Predicate<SlotClaims> claim) {
-    return Stream.concat(serving.stream(), lost.stream()).filter(claim).findFirst();
+  private Optional<ReportedSlots> groupWith(Predicate<ReportedSlots> condition) {
+    return Stream.concat(serving.stream(), lost.stream()).filter(condition).findFirst();
   }
 
   private Optional<Integer> sourceOf(MoveSide side) {
     return recordOf(side.getId())
         .map(Move::getSource)
-        .or(() -> groupWith(it -> it.outgoing().getId() == side.getId()).map(SlotClaims::group));
+        .or(() -> groupWith(it -> it.outgoing().getId() == side.getId()).map(ReportedSlots::group));
   }
 
   private boolean isLost(int group) {
     return lost.stream().anyMatch(it -> it.group() == group);
   }
 
-  private void decideOutgoing(SlotClaims source) {
+  private void decideOutgoing(ReportedSlots source) {
     MoveSide side = source.outgoing();
     long id = side.getId();
-    Optional<Integer> elsewhere =
-        side.getSlotsList().stream().filter(settled::get).findFirst().map(slot -> owners[slot]);
+    Optional<Integer> otherOwner =
+        side.getSlotsList().stream().filter(assigned::get).findFirst().map(slot -> owners[slot]);
     int target =
         recordOf(id)
             .map(Move::getTarget)
-            .or(() -> groupWith(it -> it.incoming().getId() == id).map(SlotClaims::group))
-            .or(() -> elsewhere)
+            .or(() -> groupWith(it -> it.incoming().getId() == id).map(ReportedSlots::group))
+            .or(() -> otherOwner)
             .or(() -> likelyLostOwnerOf(side.getSlots(0), source.group()))
             .orElse(source.group());
     boolean committed =
         side.getPhase() != Phase.PHASE_FROZEN
-            || elsewhere.isPresent()
+            || otherOwner.isPresent()
             || wasDecided(id, MOVE_PHASE_COMMITTED)
             || (isLost(target) && !wasDecided(id, MOVE_PHASE_ABORTED));
-    open.put(
+    openMoves.put(
         id,
-        record(
+        moveRecord(
             side, source.group(), target, committed ? MOVE_PHASE_COMMITTED : MOVE_PHASE_ABORTED));
     boolean activates = serving.stream().anyMatch(it -> isReady(it, id));
     for (int slot : side.getSlotsList()) {
       if (!committed || activates) {
-        settle(slot, committed ? target : source.group());
-      } else if (!settled.get(slot) && !wasDecided(id, MOVE_PHASE_COMMITTED)) {
+        assign(slot, committed ? target : source.group());
+      } else if (!assigned.get(slot) && !wasDecided(id, MOVE_PHASE_COMMITTED)) {
         owners[slot] = target;
       }
     }
   }
 
-  private static boolean isReady(SlotClaims target, long id) {
+  private static boolean isReady(ReportedSlots target, long id) {
     return target.incoming().getId() == id && target.incoming().getPhase() == Phase.PHASE_READY;
   }
 
@@ -206,22 +212,22 @@ final class TableCorrection {
    * Commits an incoming move if the target is ready, and the source has released the slots or the
    * commit is recorded. Handles the moves whose source is lost or has not frozen the slots.
    */
-  private void commitIfReleased(SlotClaims target) {
+  private void commitIfReleased(ReportedSlots target) {
     MoveSide side = target.incoming();
     long id = side.getId();
     boolean released =
         lost.stream()
-            .map(SlotClaims::outgoing)
-            .filter(it -> it.getId() == id && SlotClaims.isOpen(it))
+            .map(ReportedSlots::outgoing)
+            .filter(it -> it.getId() == id && ReportedSlots.isOpen(it))
             .anyMatch(it -> it.getPhase() != Phase.PHASE_FROZEN);
     if (isReady(target, id) && (released || wasDecided(id, MOVE_PHASE_COMMITTED))) {
       int source = sourceOf(side).orElseThrow();
-      open.put(id, record(side, source, target.group(), MOVE_PHASE_COMMITTED));
-      side.getSlotsList().forEach(slot -> settle(slot, target.group()));
+      openMoves.put(id, moveRecord(side, source, target.group(), MOVE_PHASE_COMMITTED));
+      side.getSlotsList().forEach(slot -> assign(slot, target.group()));
     }
   }
 
-  private Move record(MoveSide side, int source, int target, MovePhase phase) {
+  private Move moveRecord(MoveSide side, int source, int target, MovePhase phase) {
     return recordOf(side.getId())
         .filter(move -> move.getPhase() == phase)
         .orElseGet(() ->
@@ -240,30 +246,30 @@ final class TableCorrection {
    * Returns whether a lost group's copy has seen a move that the table lacks. If not, the table
    * takes precedence.
    */
-  private boolean isAhead(SlotClaims copy) {
+  private boolean isAhead(ReportedSlots copy) {
     return copy.report().getEpoch() > known.slots().epochOf(copy.group());
   }
 
   private int lostOwnerOf(int slot) {
     int listed = owners[slot];
-    Optional<SlotClaims> claimant =
+    Optional<ReportedSlots> reportedOwner =
         lost.stream()
             .filter(it -> isAhead(it) && it.owned().get(slot))
             .filter(it ->
                 !it.frozen().get(slot) || !wasDecided(it.outgoing().getId(), MOVE_PHASE_COMMITTED))
             .max(
-                Comparator.comparing((SlotClaims it) -> !it.frozen().get(slot))
+                Comparator.comparing((ReportedSlots it) -> !it.frozen().get(slot))
                     .thenComparingLong(it -> it.report().getEpoch()));
-    if (claimant.isPresent()) {
-      return claimant.get().group();
+    if (reportedOwner.isPresent()) {
+      return reportedOwner.get().group();
     }
-    Optional<SlotClaims> owner = groupWith(it -> it.group() == listed);
-    boolean gaveItAway =
+    Optional<ReportedSlots> owner = groupWith(it -> it.group() == listed);
+    boolean hasReleased =
         owner
-            .filter(it -> it.serves() ? it.report().getEpoch() > 0 : isAhead(it))
-            .filter(it -> it.serves() || !it.arriving().get(slot))
+            .filter(it -> it.hasLeader() ? it.report().getEpoch() > 0 : isAhead(it))
+            .filter(it -> it.hasLeader() || !it.arriving().get(slot))
             .isPresent();
-    if (!gaveItAway) {
+    if (!hasReleased) {
       return listed;
     }
     return likelyLostOwnerOf(slot, listed)
@@ -279,25 +285,25 @@ final class TableCorrection {
     return lost.stream()
         .filter(it -> it.group() != from)
         .max(
-            Comparator.comparing((SlotClaims it) -> it.arriving().get(slot))
+            Comparator.comparing((ReportedSlots it) -> it.arriving().get(slot))
                 .thenComparing(it -> known.finalSlots().groupOf(slot) == it.group())
-                .thenComparingInt(SlotClaims::group))
-        .map(SlotClaims::group);
+                .thenComparingInt(ReportedSlots::group))
+        .map(ReportedSlots::group);
   }
 
   private SortedMap<Integer, Move> moves() {
     SortedMap<Integer, Move> moves = new TreeMap<>(recorded);
     // Record moves between lost groups, so that the target's recovery can find the slots on the
     // source.
-    for (SlotClaims source : lost) {
+    for (ReportedSlots source : lost) {
       MoveSide side = source.outgoing();
-      int owner = SlotClaims.isOpen(side) ? owners[side.getSlots(0)] : source.group();
+      int owner = ReportedSlots.isOpen(side) ? owners[side.getSlots(0)] : source.group();
       if (owner != source.group() && isLost(owner) && mayReplace(source.group(), side.getId())) {
-        moves.put(source.group(), record(side, source.group(), owner, MOVE_PHASE_COMMITTED));
+        moves.put(source.group(), moveRecord(side, source.group(), owner, MOVE_PHASE_COMMITTED));
       }
     }
     // Each source has only one record. Use it for the oldest move, which blocks the others.
-    for (Move move : open.reversed().values()) {
+    for (Move move : openMoves.reversed().values()) {
       if (mayReplace(move.getSource(), move.getId())) {
         moves.put(move.getSource(), move);
       }
@@ -317,9 +323,9 @@ final class TableCorrection {
   private ClusterLayout table(SortedMap<Integer, Move> moves, BitSet reassigned) {
     SortedMap<Integer, GroupEpoch> epochs = new TreeMap<>();
     known.table().getGroupEpochsList().forEach(entry -> epochs.put(entry.getGroup(), entry));
-    for (SlotClaims group : Stream.concat(serving.stream(), lost.stream()).toList()) {
+    for (ReportedSlots group : Stream.concat(serving.stream(), lost.stream()).toList()) {
       int id = group.group();
-      long next = group.serves() ? finalEpochOf(group, moves) : lostEpochOf(id, reassigned);
+      long next = group.hasLeader() ? finalEpochOf(group, moves) : lostEpochOf(id, reassigned);
       if (next != 0 && next != known.slots().epochOf(id)) {
         // The log index at which an unrecorded move froze its slots is unknown. An overestimate
         // only restarts watches.
@@ -345,7 +351,7 @@ final class TableCorrection {
         .build();
   }
 
-  private static long finalEpochOf(SlotClaims group, SortedMap<Integer, Move> moves) {
+  private static long finalEpochOf(ReportedSlots group, SortedMap<Integer, Move> moves) {
     long last = group.report().getEpoch();
     for (Move move : moves.values()) {
       boolean releases = group.outgoing().getId() == move.getId() && !group.frozen().isEmpty();

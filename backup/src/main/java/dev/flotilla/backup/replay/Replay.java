@@ -34,7 +34,7 @@ public final class Replay implements AutoCloseable {
   private static final int PAGE_ENTRIES = 256;
 
   /** The slots that migrated to another group, and their records at the time they last left. */
-  public record Departed(BitSet slots, KvCopy records) {}
+  public record DepartedSlots(BitSet slots, KvCopy records) {}
 
   private final Workspace workspace;
   private final int group;
@@ -83,16 +83,16 @@ public final class Replay implements AutoCloseable {
     List<CommittedEntry> page = new ArrayList<>();
     long bytes = 0;
     for (CommittedEntry entry : entries) {
-      boolean releases =
+      boolean releasesSlots =
           keepsDeparted
               && !entry.fromClients()
               && entry.commands().stream().anyMatch(KvCopy::isRelease);
-      if (releases || bytes >= PAGE_BYTES || page.size() == PAGE_ENTRIES) {
+      if (releasesSlots || bytes >= PAGE_BYTES || page.size() == PAGE_ENTRIES) {
         applyPage(page);
         page = new ArrayList<>();
         bytes = 0;
       }
-      if (releases) {
+      if (releasesSlots) {
         saveFrozenSlots();
       }
       page.add(entry);
@@ -117,8 +117,8 @@ public final class Replay implements AutoCloseable {
       departed = workspace.newEngine("departed/" + group);
     }
     KvCopy copy = new KvCopy(engine);
-    copy.save(copy.frozen(), departed);
-    departedSlots.or(copy.frozen());
+    copy.save(copy.frozenSlots(), departed);
+    departedSlots.or(copy.frozenSlots());
   }
 
   public void requirePosition(long index, long term) throws ReplayException {
@@ -193,9 +193,9 @@ public final class Replay implements AutoCloseable {
   }
 
   /** Returns the slots saved since {@link #keepDepartedSlots} was called, if any. */
-  public Optional<Departed> departed() {
+  public Optional<DepartedSlots> departed() {
     return Optional.ofNullable(departed)
-        .map(saved -> new Departed((BitSet) departedSlots.clone(), new KvCopy(saved)));
+        .map(saved -> new DepartedSlots((BitSet) departedSlots.clone(), new KvCopy(saved)));
   }
 
   @Override

@@ -14,7 +14,7 @@ import java.util.TreeMap;
 
 /** The state machines of a backup's groups, replayed up to a restore point. */
 public final class ReplayedGroups implements AutoCloseable {
-  private static final String DOWNLOAD = "download";
+  private static final String DOWNLOAD_DIRECTORY = "download";
 
   private final SortedMap<Integer, Replay> groups = new TreeMap<>();
 
@@ -42,7 +42,7 @@ public final class ReplayedGroups implements AutoCloseable {
       progress.begin(
           "reading checkpoints", wanted.stream().mapToLong(RestorePoint::checkpointBytes).sum());
       for (GroupBackup group : wanted) {
-        archive.fetchCheckpoint(point, group, workspace.disk(), DOWNLOAD, progress);
+        archive.fetchCheckpoint(point, group, workspace.disk(), DOWNLOAD_DIRECTORY, progress);
         replayed.open(group, workspace, point.consistent());
       }
       progress.begin("replaying the log", point.logBytes());
@@ -62,18 +62,19 @@ public final class ReplayedGroups implements AutoCloseable {
     }
   }
 
-  private void open(GroupBackup group, Workspace workspace, boolean endsAtCut) throws IOException {
+  private void open(GroupBackup group, Workspace workspace, boolean isConsistentPoint)
+      throws IOException {
     Replay replay = new Replay(workspace, group.getGroup(), group.getName(), group.getKind());
     groups.put(group.getGroup(), replay);
     if (group.getFilesCount() > 0) {
-      replay.install(DOWNLOAD);
+      replay.install(DOWNLOAD_DIRECTORY);
     }
-    workspace.disk().deleteRecursively(DOWNLOAD);
+    workspace.disk().deleteRecursively(DOWNLOAD_DIRECTORY);
     replay.requirePosition(group.getIndex(), group.getTerm());
     if (group.hasStateHash()) {
       replay.requireHash(group.getStateHash());
     }
-    if (!endsAtCut) {
+    if (!isConsistentPoint) {
       replay.keepDepartedSlots();
     }
   }

@@ -17,21 +17,21 @@ import java.util.function.Function;
  */
 public record Workspace(Disk disk, Function<String, KvEngine> engines) {
   public static Workspace inMemory(Disk disk) {
-    return new Workspace(disk, folder -> new InMemoryEngine(disk, folder));
+    return new Workspace(disk, directory -> new InMemoryEngine(disk, directory));
   }
 
   public static Workspace onRocksDb(NioDisk disk, RocksDbResources resources) {
-    return new Workspace(disk, folder -> new RocksDbEngine(disk.root(), folder, resources));
+    return new Workspace(disk, directory -> new RocksDbEngine(disk.root(), directory, resources));
   }
 
   /** Opens an empty engine in a directory, deleting the directory's previous contents. */
-  public KvEngine newEngine(String folder) throws IOException {
-    return engines.apply(emptyFolder(folder));
+  public KvEngine newEngine(String directory) throws IOException {
+    return engines.apply(createEmptyDirectory(directory));
   }
 
-  public String emptyFolder(String folder) throws IOException {
-    disk.deleteRecursively(folder);
-    disk.createDirectories(folder);
-    return folder;
+  public String createEmptyDirectory(String directory) throws IOException {
+    disk.deleteRecursively(directory);
+    disk.createDirectories(directory);
+    return directory;
   }
 }

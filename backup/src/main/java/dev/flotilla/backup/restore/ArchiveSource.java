@@ -2,7 +2,7 @@ package dev.flotilla.backup.restore;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.backup.archive.Archive;
-import dev.flotilla.backup.archive.Detour;
+import dev.flotilla.backup.archive.DamageFallback;
 import dev.flotilla.backup.archive.RestoreGoal;
 import dev.flotilla.backup.archive.RestorePoint;
 import dev.flotilla.backup.format.CutTime;
@@ -24,24 +24,25 @@ import org.jspecify.annotations.Nullable;
  * a cut: one log position per group, all taken at the same instant.
  */
 public final class ArchiveSource implements RestoreSource {
-  private static final String NO_CUT =
+  private static final String INCONSISTENT_END_WARNING =
       "The end of the log is not one instant of all groups. A transaction over several groups may"
           + " be restored in part, and a write without an earlier one in another group. Without"
           + " --to end, each transaction is whole.";
 
   private final Archive archive;
   private final Runnable release;
-  private final Detour detour;
-  private final boolean hasWholeTransactions;
+  private final DamageFallback fallback;
+  private final boolean preservesAtomicity;
   private RestorePoint point;
   private @Nullable ReplayedGroups replayed;
 
-  private ArchiveSource(Archive archive, Runnable release, Detour detour, RestorePoint point) {
-    this.detour = detour;
+  private ArchiveSource(
+      Archive archive, Runnable release, DamageFallback fallback, RestorePoint point) {
+    this.fallback = fallback;
     this.archive = archive;
     this.release = release;
     this.point = point;
-    hasWholeTransactions = point.consistent();
+    preservesAtomicity = point.consistent();
   }
 
   /**
@@ -56,8 +57,8 @@ public final class ArchiveSource implements RestoreSource {
       Archive archive, Runnable release, RestoreGoal goal, @Nullable String generation)
       throws IOException {
     try {
-      Detour detour = Detour.of(archive, archive.generations(generation));
-      return new ArchiveSource(archive, release, detour, detour.choose(goal));
+      DamageFallback fallback = DamageFallback.of(archive, archive.generations(generation));
+      return new ArchiveSource(archive, release, fallback, fallback.choose(goal));
     } catch (IOException | RuntimeException e) {
       release.run();
       throw e;
@@ -69,7 +70,7 @@ public final class ArchiveSource implements RestoreSource {
    * prefix began.
    */
   public void rollForward(long millis, ByteString prefix) throws IOException {
-    point = detour.rollForward(point, millis, prefix);
+    point = fallback.rollForward(point, millis, prefix);
   }
 
   @Override
@@ -77,13 +78,13 @@ public final class ArchiveSource implements RestoreSource {
     return "%s %s of the cluster %s"
         .formatted(
             point.consistent() ? "the cut" : "the end of the log after the cut",
-            Instant.ofEpochMilli(trueMillis()),
+            Instant.ofEpochMilli(wallClockMillis()),
             cluster());
   }
 
   @Override
-  public String place() {
-    return archive.store().place();
+  public String canonicalLocation() {
+    return archive.store().canonicalLocation();
   }
 
   @Override
@@ -97,15 +98,15 @@ public final class ArchiveSource implements RestoreSource {
   }
 
   @Override
-  public long trueMillis() {
+  public long wallClockMillis() {
     return CutTime.of(point.cut());
   }
 
   @Override
   public List<String> notices() {
-    return hasWholeTransactions
+    return preservesAtomicity
         ? point.notices()
-        : Stream.concat(point.notices().stream(), Stream.of(NO_CUT)).toList();
+        : Stream.concat(point.notices().stream(), Stream.of(INCONSISTENT_END_WARNING)).toList();
   }
 
   @Override
@@ -117,20 +118,25 @@ public final class ArchiveSource implements RestoreSource {
   }
 
   @Override
-  public void readThrough() throws IOException {
-    var _ = detour.read(point, archive::readThrough);
+  public void verify() throws IOException {
+    var _ = fallback.read(point, archive::verify);
   }
 
   @Override
   public RestoredCluster rebuild(
-      ClusterState founded, Rebuild.Options options, Workspace workspace, ProgressMeter progress)
+      ClusterState initialState,
+      Rebuild.Options options,
+      Workspace workspace,
+      ProgressMeter progress)
       throws IOException {
-    return Rebuild.of(replay(workspace, progress), founded, options, workspace, progress);
+    return Rebuild.of(replay(workspace, progress), initialState, options, workspace, progress);
   }
 
   /** Replays the groups up to the restore point. Closing the source closes the replays. */
   public List<Replay> replay(Workspace workspace, ProgressMeter progress) throws IOException {
-    replayed = detour.read(point, way -> ReplayedGroups.of(archive, way, workspace, progress));
+    replayed =
+        fallback.read(
+            point, candidate -> ReplayedGroups.of(archive, candidate, workspace, progress));
     return replayed.all();
   }
 

@@ -32,7 +32,7 @@ public final class BackupKeys implements AutoCloseable {
 
   public record Key(ByteString name, DataRecord record) {}
 
-  private final KvEngine moved;
+  private final KvEngine migratingSlots;
   private final KvCopy[] groupOfSlot = new KvCopy[Slots.COUNT];
 
   /**
@@ -43,27 +43,27 @@ public final class BackupKeys implements AutoCloseable {
   public BackupKeys(List<Replay> replayed, Workspace workspace, ProgressMeter progress)
       throws IOException {
     SlotSources sources = new SlotSources(replayed);
-    sources.requireAll(replayed);
-    moved = workspace.newEngine("moved");
+    sources.requireAllSlots(replayed);
+    migratingSlots = workspace.newEngine("moved");
     try {
       resolve(sources, progress);
     } catch (RuntimeException e) {
-      moved.close();
+      migratingSlots.close();
       throw e;
     }
   }
 
   private void resolve(SlotSources sources, ProgressMeter progress) {
     CutDecisions decisions = CutDecisions.of(sources::of);
-    AppliedPosition origin = new AppliedPosition(sources.highestNumber() + 1, 1);
+    AppliedPosition origin = new AppliedPosition(sources.highestCounter() + 1, 1);
     BitSet remaining = new BitSet();
     remaining.set(0, Slots.COUNT);
     long remainingBytes = 0;
     for (Map.Entry<Replay, KvCopy> group : sources.groups().entrySet()) {
       KvCopy copy = group.getValue();
-      KvRestore restore = restoreOf(copy.owned(), origin);
-      if (restore.canReuse(copy) && sources.suppliesOnlyItself(copy)) {
-        remaining.andNot(copy.owned());
+      KvRestore restore = restoreOf(copy.ownedSlots(), origin);
+      if (restore.canReuse(copy) && sources.suppliesExactlyOwnedSlots(copy)) {
+        remaining.andNot(copy.ownedSlots());
         restore.reuse(group.getKey().engine());
         open(restore, group.getKey().engine(), decisions);
       } else {
@@ -72,8 +72,8 @@ public final class BackupKeys implements AutoCloseable {
     }
     progress.begin("finishing moves", remainingBytes);
     KvRestore restore = restoreOf(remaining, origin);
-    restore.build(moved, sources::of, progress::advance);
-    open(restore, moved, decisions);
+    restore.build(migratingSlots, sources::of, progress::advance);
+    open(restore, migratingSlots, decisions);
     progress.end();
   }
 
@@ -86,7 +86,7 @@ public final class BackupKeys implements AutoCloseable {
   private void open(KvRestore restore, KvEngine engine, CutDecisions decisions) {
     restore.endTransactions(engine, decisions);
     KvCopy group = new KvCopy(engine);
-    group.owned().stream().forEach(slot -> groupOfSlot[slot] = group);
+    group.ownedSlots().stream().forEach(slot -> groupOfSlot[slot] = group);
   }
 
   /** Opens a cursor over a range, including the expired keys that are still stored. */
@@ -105,7 +105,7 @@ public final class BackupKeys implements AutoCloseable {
 
   @Override
   public void close() {
-    moved.close();
+    migratingSlots.close();
   }
 
   /** Returns keys slot by slot, as they are stored, so that the disk is read sequentially. */

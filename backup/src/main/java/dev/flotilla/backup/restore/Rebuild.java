@@ -49,7 +49,7 @@ public final class Rebuild {
   }
 
   /** Creates an engine that contains the keys of a new sharded group. */
-  private interface Filler {
+  private interface GroupFiller {
     KvEngine fill(GroupLayout group, KvRestore restore) throws IOException;
   }
 
@@ -57,15 +57,16 @@ public final class Rebuild {
    * The options of a restore.
    *
    * @param stateMillis the time of the replayed state
-   * @param minFloor the minimum value at which log indexes and revisions resume; see {@link Floor}
+   * @param minFloor the minimum value at which log indexes and revisions resume; see {@link
+   *     CounterFloor}
    * @param shiftTtl whether keys keep their remaining TTL instead of their absolute expiry time
    * @param generation the random, nonzero id of the new cluster's timeline
    */
   public record Options(
       long nowMicros, long stateMillis, long minFloor, boolean shiftTtl, long generation) {}
 
-  private final List<Replay> old;
-  private final ClusterState founded;
+  private final List<Replay> oldGroups;
+  private final ClusterState initialState;
   private final Options options;
   private final Workspace workspace;
   private final ProgressMeter progress;
@@ -78,17 +79,17 @@ public final class Rebuild {
   private long expiredKeys;
 
   private Rebuild(
-      List<Replay> old,
-      ClusterState founded,
+      List<Replay> oldGroups,
+      ClusterState initialState,
       Options options,
       Workspace workspace,
       ProgressMeter progress) {
-    this.old = old;
-    this.founded = founded;
+    this.oldGroups = oldGroups;
+    this.initialState = initialState;
     this.options = options;
     this.workspace = workspace;
     this.progress = progress;
-    slots = new SlotSources(old);
+    slots = new SlotSources(oldGroups);
     // Read the transaction decisions first, because building a group in place deletes them.
     decisions = CutDecisions.of(slots::of);
     origin = origin();
@@ -98,21 +99,22 @@ public final class Rebuild {
   /**
    * Builds a cluster from replayed groups.
    *
-   * @param old the replayed groups, which are consumed: their engines may be reused for the new
-   *     groups
-   * @param founded the initial cluster state that the new cluster file defines
+   * @param oldGroups the replayed groups, which are consumed: their engines may be reused for the
+   *     new groups
+   * @param initialState the initial cluster state that the new cluster file defines
    */
   public static RestoredCluster of(
-      List<Replay> old,
-      ClusterState founded,
+      List<Replay> oldGroups,
+      ClusterState initialState,
       Options options,
       Workspace workspace,
       ProgressMeter progress)
       throws IOException {
-    requireKeyspaces(old.stream().filter(g -> !g.isKv()).map(Replay::name).toList(), founded);
-    Rebuild rebuild = new Rebuild(old, founded, options, workspace, progress);
-    rebuild.slots.requireAll(old);
-    rebuild.requireLevel();
+    requireKeyspaces(
+        oldGroups.stream().filter(g -> !g.isKv()).map(Replay::name).toList(), initialState);
+    Rebuild rebuild = new Rebuild(oldGroups, initialState, options, workspace, progress);
+    rebuild.slots.requireAllSlots(oldGroups);
+    rebuild.requireFeatureLevel();
     long bytes = rebuild.slots.groups().values().stream().mapToLong(KvCopy::keyBytes).sum();
     return rebuild.build(bytes, rebuild::copySlots);
   }
@@ -125,17 +127,17 @@ public final class Rebuild {
   public static RestoredCluster ofKeys(
       Loader keys,
       Consumer<ByteString> duplicates,
-      ClusterState founded,
+      ClusterState initialState,
       Options options,
       Workspace workspace,
       ProgressMeter progress)
       throws IOException {
-    Rebuild rebuild = new Rebuild(List.of(), founded, options, workspace, progress);
-    String folder = workspace.emptyFolder("sorted");
+    Rebuild rebuild = new Rebuild(List.of(), initialState, options, workspace, progress);
+    String directory = workspace.createEmptyDirectory("sorted");
     try (KvBulkLoad load =
         new KvBulkLoad(
-            name -> new ExternalSorter(workspace.disk(), folder + "/" + name, SORT_BYTES),
-            founded.slots()::groupOf,
+            name -> new ExternalSorter(workspace.disk(), directory + "/" + name, SORT_BYTES),
+            initialState.slots()::groupOf,
             rebuild.origin.index())) {
       keys.addTo(load);
       return rebuild.build(
@@ -149,10 +151,11 @@ public final class Rebuild {
   }
 
   /** Rejects a cluster file that lacks a group for one of the backup's keyspaces. */
-  public static void requireKeyspaces(Collection<String> names, ClusterState founded)
+  public static void requireKeyspaces(Collection<String> names, ClusterState initialState)
       throws RestoreRefusedException {
     for (String name : names) {
-      if (founded.groups().values().stream().noneMatch(g -> !isKv(g) && g.getName().equals(name))) {
+      if (initialState.groups().values().stream()
+          .noneMatch(g -> !isKv(g) && g.getName().equals(name))) {
         throw new RestoreRefusedException(
             "the backup has the keyspace %s, and the cluster file has none of that name"
                 .formatted(name),
@@ -166,16 +169,17 @@ public final class Rebuild {
   }
 
   private AppliedPosition origin() {
-    long highest = slots.highestNumber();
+    long highest = slots.highestCounter();
     long highestTerm = 0;
-    for (Replay replay : old) {
+    for (Replay replay : oldGroups) {
       highestTerm = Math.max(highestTerm, replay.position().term());
       if (!replay.isKv()) {
-        highest = Math.max(highest, MvccRestore.highestNumber(replay.engine()));
+        highest = Math.max(highest, MvccRestore.highestCounter(replay.engine()));
       }
     }
-    long floor = Floor.of(highest, options.stateMillis() * MICROS_PER_MILLI, options.nowMicros());
-    return Floor.origin(Math.max(floor, options.minFloor()), highestTerm);
+    long floor =
+        CounterFloor.of(highest, options.stateMillis() * MICROS_PER_MILLI, options.nowMicros());
+    return CounterFloor.origin(Math.max(floor, options.minFloor()), highestTerm);
   }
 
   /**
@@ -183,7 +187,7 @@ public final class Rebuild {
    * limits would make stored keys inaccessible.
    */
   private KvSettings settings() {
-    KvSettings merged = KvSettings.of(founded.settings());
+    KvSettings merged = KvSettings.of(initialState.settings());
     for (KvCopy group : slots.groups().values()) {
       merged =
           new KvSettings(
@@ -196,7 +200,7 @@ public final class Rebuild {
     return merged;
   }
 
-  private RestoredCluster build(long bytes, Filler filler) throws IOException {
+  private RestoredCluster build(long bytes, GroupFiller filler) throws IOException {
     try {
       return buildGroups(bytes, filler);
     } catch (IOException | RuntimeException e) {
@@ -205,11 +209,11 @@ public final class Rebuild {
     }
   }
 
-  private RestoredCluster buildGroups(long bytes, Filler filler) throws IOException {
+  private RestoredCluster buildGroups(long bytes, GroupFiller filler) throws IOException {
     AccessTable access =
-        AccessTable.parseFrom(inOldMeta(StateKeys.ACCESS).orElse(ByteString.EMPTY));
+        AccessTable.parseFrom(readOldMeta(StateKeys.ACCESS).orElse(ByteString.EMPTY));
     progress.begin("building the groups", bytes);
-    for (GroupLayout group : founded.groups().values()) {
+    for (GroupLayout group : initialState.groups().values()) {
       if (isKv(group)) {
         buildKv(group, filler);
       } else if (!isMeta(group)) {
@@ -217,13 +221,13 @@ public final class Rebuild {
       }
     }
     GroupLayout meta =
-        founded.groups().values().stream().filter(Rebuild::isMeta).findFirst().orElseThrow();
+        initialState.groups().values().stream().filter(Rebuild::isMeta).findFirst().orElseThrow();
     KvEngine engine = newEngine(meta);
     SortedMap<String, ByteString> keys =
-        RestoredMeta.keys(founded, origin, options.generation(), settings, access);
-    BackupRecords.ofChild(inOldMeta(BackupRecords.KEY))
+        RestoredMeta.keys(initialState, origin, options.generation(), settings, access);
+    BackupRecords.serializedChildOf(readOldMeta(BackupRecords.KEY))
         .ifPresent(record -> keys.put(BackupRecords.KEY, record));
-    inOldMeta(StateKeys.QUOTAS).ifPresent(quotas -> keys.put(StateKeys.QUOTAS, quotas));
+    readOldMeta(StateKeys.QUOTAS).ifPresent(quotas -> keys.put(StateKeys.QUOTAS, quotas));
     MvccRestore.rebase(engine, origin, keys);
     built.add(new RestoredCluster.Group(meta, engine, 0, 0));
     progress.end();
@@ -235,10 +239,12 @@ public final class Rebuild {
   }
 
   private Optional<Replay> keyspace(String name) {
-    return old.stream().filter(group -> !group.isKv() && group.name().equals(name)).findFirst();
+    return oldGroups.stream()
+        .filter(group -> !group.isKv() && group.name().equals(name))
+        .findFirst();
   }
 
-  private Optional<ByteString> inOldMeta(String key) {
+  private Optional<ByteString> readOldMeta(String key) {
     return keyspace(GroupView.META).flatMap(meta -> MvccRestore.valueOf(meta.engine(), key));
   }
 
@@ -247,10 +253,10 @@ public final class Rebuild {
    * without transaction support would misread transaction records and the responses cached for
    * deduplication.
    */
-  private void requireLevel() throws IOException {
+  private void requireFeatureLevel() throws IOException {
     int level =
-        ClusterLevel.parseFrom(inOldMeta(StateKeys.LEVEL).orElse(ByteString.EMPTY)).getLevel();
-    if (level >= Levels.V0_4 && founded.level() < level) {
+        ClusterLevel.parseFrom(readOldMeta(StateKeys.LEVEL).orElse(ByteString.EMPTY)).getLevel();
+    if (level >= Levels.V0_4 && initialState.level() < level) {
       throw new RestoreRefusedException(
           "the backup is of level %s, so it needs nodes of release %s or later"
               .formatted(level, Levels.release(level)),
@@ -258,7 +264,7 @@ public final class Rebuild {
     }
   }
 
-  private void buildKv(GroupLayout group, Filler filler) throws IOException {
+  private void buildKv(GroupLayout group, GroupFiller filler) throws IOException {
     long nowMillis = options.nowMicros() / MICROS_PER_MILLI;
     long shiftMillis = options.shiftTtl() ? Math.max(0, nowMillis - options.stateMillis()) : 0;
     KvRestore restore =
@@ -266,15 +272,15 @@ public final class Rebuild {
             origin,
             origin.index(),
             settings,
-            founded.slots().ranges(group.getId()),
+            initialState.slots().ranges(group.getId()),
             shiftMillis,
             0);
     KvEngine engine = filler.fill(group, restore);
-    if (founded.level() >= Levels.V0_4) {
+    if (initialState.level() >= Levels.V0_4) {
       restore.endTransactions(engine, decisions);
     }
     KvCopy result = new KvCopy(engine);
-    expiredKeys += result.expiredBy(Math.max(nowMillis, result.clockMillis()));
+    expiredKeys += result.countExpiredBy(Math.max(nowMillis, result.clockMillis()));
     built.add(new RestoredCluster.Group(group, engine, result.keys(), result.keyBytes()));
   }
 
@@ -282,7 +288,9 @@ public final class Rebuild {
     KvEngine engine = null;
     for (Map.Entry<Replay, KvCopy> candidate : slots.groups().entrySet()) {
       KvCopy copy = candidate.getValue();
-      if (!restore.slots().isEmpty() && restore.canReuse(copy) && slots.suppliesOnlyItself(copy)) {
+      if (!restore.slots().isEmpty()
+          && restore.canReuse(copy)
+          && slots.suppliesExactlyOwnedSlots(copy)) {
         engine = candidate.getKey().engine();
         restore.reuse(engine);
         progress.advance(copy.keyBytes());

@@ -18,7 +18,7 @@ public interface RestoreSource extends AutoCloseable {
   String description();
 
   /** Returns the absolute path, or the bucket and its endpoint. */
-  String place();
+  String canonicalLocation();
 
   /** Returns the name of the cluster that the data comes from, or an empty string for RDB files. */
   String cluster();
@@ -30,7 +30,7 @@ public interface RestoreSource extends AutoCloseable {
    * Returns the real time of the point, which is earlier than {@link #millis} if the cluster's
    * clock was ahead.
    */
-  default long trueMillis() {
+  default long wallClockMillis() {
     return millis();
   }
 
@@ -43,11 +43,14 @@ public interface RestoreSource extends AutoCloseable {
   List<String> keyspaces();
 
   /** Reads and verifies everything that {@link #rebuild} would read, without using disk space. */
-  void readThrough() throws IOException;
+  void verify() throws IOException;
 
   /** Builds the new cluster's groups. The source must stay open while they are used. */
   RestoredCluster rebuild(
-      ClusterState founded, Rebuild.Options options, Workspace workspace, ProgressMeter progress)
+      ClusterState initialState,
+      Rebuild.Options options,
+      Workspace workspace,
+      ProgressMeter progress)
       throws IOException;
 
   @Override

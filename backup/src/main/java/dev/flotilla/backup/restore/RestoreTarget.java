@@ -1,9 +1,9 @@
 package dev.flotilla.backup.restore;
 
 import dev.flotilla.backup.progress.ProgressMeter;
-import dev.flotilla.backup.seed.FounderException;
-import dev.flotilla.backup.seed.Founders;
+import dev.flotilla.backup.seed.SeedDistributor;
 import dev.flotilla.backup.seed.SeedFiles;
+import dev.flotilla.backup.seed.SeedNodeException;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.proto.admin.v1.NodeStatus;
@@ -30,47 +30,47 @@ import java.util.stream.Stream;
  * with the seeds that the nodes already have.
  */
 public final class RestoreTarget {
-  private static final String EMPTY_THEM =
+  private static final String EMPTY_NODES_ADVICE =
       "A restore needs nodes that were started with empty folders, and no flotilla init.";
 
-  private final Founders founders;
-  private final ClusterState founded;
+  private final SeedDistributor distributor;
+  private final ClusterState initialState;
 
   /**
    * Creates an instance.
    *
-   * @param founders sends seeds to all nodes of the cluster file
-   * @param founded the initial cluster state that the file defines
+   * @param distributor sends seeds to all nodes of the cluster file
+   * @param initialState the initial cluster state that the file defines
    */
-  public RestoreTarget(Founders founders, ClusterState founded) {
-    this.founders = founders;
-    this.founded = founded;
+  public RestoreTarget(SeedDistributor distributor, ClusterState initialState) {
+    this.distributor = distributor;
+    this.initialState = initialState;
   }
 
   /**
-   * Returns the seeds of an interrupted restore that still need {@link #found} and {@link #finish},
-   * or empty if the nodes are empty.
+   * Returns the seeds of an interrupted restore that still need {@link #bootstrap} and {@link
+   * #finish}, or empty if the nodes are empty.
    *
    * @throws RestoreRefusedException if the nodes have other data
    */
-  public Optional<List<Seed>> interrupted() throws IOException {
+  public Optional<List<Seed>> findPendingSeeds() throws IOException {
     SortedMap<Integer, NodeStatus> statuses = new TreeMap<>();
     SortedMap<Integer, SeedList> lists = new TreeMap<>();
-    for (int node : founded.nodes().keySet()) {
-      statuses.put(node, founders.status(node));
-      lists.put(node, founders.list(node));
+    for (int node : initialState.nodes().keySet()) {
+      statuses.put(node, distributor.status(node));
+      lists.put(node, distributor.list(node));
     }
-    List<NodeStatus> used =
+    List<NodeStatus> nonEmpty =
         statuses.values().stream()
             .filter(node -> node.getReplicasList().stream().anyMatch(RestoreTarget::hasData))
             .toList();
-    if (used.isEmpty()) {
+    if (nonEmpty.isEmpty()) {
       return Optional.empty();
     }
-    long generation = used.getFirst().getGeneration();
-    List<Seed> left = new ArrayList<>();
-    Optional<String> lacking = Optional.empty();
-    for (GroupLayout group : founded.groups().values()) {
+    long generation = nonEmpty.getFirst().getGeneration();
+    List<Seed> pending = new ArrayList<>();
+    Optional<String> missingState = Optional.empty();
+    for (GroupLayout group : initialState.groups().values()) {
       Seed seed = null;
       List<Integer> holders = new ArrayList<>();
       for (Member member : group.getMembers().getMembersList()) {
@@ -84,24 +84,25 @@ public final class RestoreTarget {
           seed = held.get();
           holders.add(member.getNode());
         } else if (node.getGeneration() != generation || !hasData(node, group)) {
-          lacking = Optional.of(node.getName() + " has lost its state of " + group.getName());
+          missingState = Optional.of(node.getName() + " has lost its state of " + group.getName());
         }
       }
       if (seed != null) {
-        left.add(seed.toBuilder().clearVoters().addAllVoters(holders).build());
+        pending.add(seed.toBuilder().clearVoters().addAllVoters(holders).build());
       }
     }
-    if (left.isEmpty()) {
+    if (pending.isEmpty()) {
       throw new RestoreRefusedException(
           "the cluster is not empty: there is data on "
-              + String.join(", ", used.stream().map(NodeStatus::getName).toList()),
-          EMPTY_THEM);
+              + String.join(", ", nonEmpty.stream().map(NodeStatus::getName).toList()),
+          EMPTY_NODES_ADVICE);
     }
-    if (lacking.isPresent()) {
+    if (missingState.isPresent()) {
       throw new RestoreRefusedException(
-          "an earlier restore was interrupted, and " + lacking.get() + " since", EMPTY_THEM);
+          "an earlier restore was interrupted, and " + missingState.get() + " since",
+          EMPTY_NODES_ADVICE);
     }
-    return Optional.of(left);
+    return Optional.of(pending);
   }
 
   private static Optional<Seed> seedIn(SeedList list, GroupLayout group, long generation) {
@@ -124,7 +125,7 @@ public final class RestoreTarget {
   public List<Seed> stage(List<SeedFiles> seeds, ProgressMeter progress) throws IOException {
     progress.begin("sending the groups", seeds.stream().mapToLong(SeedFiles::bytes).sum());
     for (SeedFiles seed : seeds) {
-      founders.stage(seed, progress);
+      distributor.stage(seed, progress);
     }
     progress.end();
     return seeds.stream().map(SeedFiles::seed).toList();
@@ -134,20 +135,20 @@ public final class RestoreTarget {
    * Bootstraps the groups. The metadata group comes last, so that balancers that start in the
    * meantime serve no requests.
    */
-  public void found(List<Seed> seeds) throws FounderException {
-    for (Seed seed : metaLast(seeds)) {
-      founders.found(seed);
+  public void bootstrap(List<Seed> seeds) throws SeedNodeException {
+    for (Seed seed : metadataGroupLast(seeds)) {
+      distributor.bootstrap(seed);
     }
   }
 
   /** Completes the restore, once all groups have leaders. Any further restore is then rejected. */
-  public void finish(List<Seed> seeds) throws FounderException {
-    for (Seed seed : metaLast(seeds)) {
-      founders.discard(seed);
+  public void finish(List<Seed> seeds) throws SeedNodeException {
+    for (Seed seed : metadataGroupLast(seeds)) {
+      distributor.discard(seed);
     }
   }
 
-  private static List<Seed> metaLast(List<Seed> seeds) {
+  private static List<Seed> metadataGroupLast(List<Seed> seeds) {
     return seeds.stream()
         .sorted(Comparator.comparing(seed -> seed.getName().equals(GroupView.META)))
         .toList();

@@ -17,7 +17,7 @@ import java.util.List;
  * The initial states of a restored cluster's groups. Some engines belong to the replays of the
  * backup, which must stay open.
  *
- * @param origin the log position of every state, whose index is the {@link Floor}
+ * @param origin the log position of every state, whose index is the {@link CounterFloor}
  * @param generation the random id of the new cluster's timeline
  * @param groups the groups, with the metadata group last
  * @param expiredKeys the number of sharded keys whose TTL has already expired
@@ -55,22 +55,22 @@ public record RestoredCluster(
         }
       }
     }
-    List<String> found = new ArrayList<>();
+    List<String> violations = new ArrayList<>();
     List<String> needed = new ArrayList<>();
     if (largest.key() > limits.key()) {
-      found.add(
+      violations.add(
           "a key of %s bytes, and limits.key-bytes is %s".formatted(largest.key(), limits.key()));
       needed.add("limits.key-bytes=" + largest.key());
     }
     if (largest.value() > limits.value()) {
-      found.add(
+      violations.add(
           "a value of %s bytes, and limits.value-bytes is %s"
               .formatted(largest.value(), limits.value()));
       needed.add("limits.value-bytes=" + largest.value());
     }
-    if (!found.isEmpty()) {
+    if (!violations.isEmpty()) {
       throw new RestoreRefusedException(
-          "the backup has " + String.join("; it has ", found),
+          "the backup has " + String.join("; it has ", violations),
           "Set at least %s in the cluster file, start nodes and balancers with it, and repeat the restore. flotilla up also takes --set."
               .formatted(String.join(" and ", needed)));
     }
@@ -85,8 +85,8 @@ public record RestoredCluster(
     List<SeedFiles> seeds = new ArrayList<>();
     for (Group group : groups) {
       GroupLayout layout = group.layout();
-      String folder = workspace.emptyFolder("seeds/" + layout.getId());
-      group.engine().checkpoint(folder);
+      String directory = workspace.createEmptyDirectory("seeds/" + layout.getId());
+      group.engine().checkpoint(directory);
       Seed seed =
           Seed.newBuilder()
               .setGroup(layout.getId())
@@ -99,7 +99,7 @@ public record RestoredCluster(
               .setGeneration(generation)
               .setSource(source)
               .build();
-      seeds.add(SeedFiles.of(seed, workspace.disk(), folder));
+      seeds.add(SeedFiles.of(seed, workspace.disk(), directory));
     }
     return seeds;
   }

@@ -23,19 +23,19 @@ final class RestoredMeta {
   /**
    * Returns the keys and their values.
    *
-   * @param founded the initial cluster state that the cluster file defines
+   * @param initialState the initial cluster state that the cluster file defines
    * @param origin the position at which the restored logs begin
    * @param generation the random id of the new cluster's timeline
    */
   static SortedMap<String, ByteString> keys(
-      ClusterState founded,
+      ClusterState initialState,
       AppliedPosition origin,
       long generation,
       KvSettings settings,
       AccessTable access) {
     SortedMap<String, MessageLite> changed = new TreeMap<>();
-    ClusterLayout.Builder table = founded.table().toBuilder().setEpoch(origin.index());
-    for (GroupLayout group : founded.groups().values()) {
+    ClusterLayout.Builder table = initialState.table().toBuilder().setEpoch(origin.index());
+    for (GroupLayout group : initialState.groups().values()) {
       GroupLayout.Builder restored = group.toBuilder();
       // Routers keep the membership with the highest log position, so this one must exceed the old
       // cluster's.
@@ -53,7 +53,7 @@ final class RestoredMeta {
     changed.put(StateKeys.ACCESS, access);
 
     SortedMap<String, ByteString> keys = new TreeMap<>();
-    founded.copy().entries().forEach((key, entry) -> keys.put(key, entry.value()));
+    initialState.copy().entries().forEach((key, entry) -> keys.put(key, entry.value()));
     changed.forEach((key, record) -> keys.put(key, record.toByteString()));
     keys.put(StateKeys.GENERATION, ByteString.copyFromUtf8(Long.toHexString(generation)));
     return keys;

@@ -33,11 +33,11 @@ final class SlotSources {
       if (replay.isKv()) {
         KvCopy copy = new KvCopy(replay.engine());
         groups.put(replay, copy);
-        offer(copy, copy.complete());
+        offer(copy, copy.completeSlots());
       }
     }
     for (Replay replay : groups.keySet()) {
-      replay.departed().ifPresent(left -> offer(left.records(), left.slots()));
+      replay.departed().ifPresent(departed -> offer(departed.records(), departed.slots()));
     }
   }
 
@@ -65,16 +65,16 @@ final class SlotSources {
   }
 
   /** Returns whether the group is the source of exactly the slots that it owns. */
-  boolean suppliesOnlyItself(KvCopy group) {
+  boolean suppliesExactlyOwnedSlots(KvCopy group) {
     BitSet supplied = new BitSet();
     for (int slot = 0; slot < Slots.COUNT; slot++) {
       supplied.set(slot, group.equals(sources[slot]));
     }
-    return supplied.equals(group.owned());
+    return supplied.equals(group.ownedSlots());
   }
 
-  long highestNumber() {
-    long highest = groups.values().stream().mapToLong(KvCopy::highestNumber).max().orElse(0);
+  long highestCounter() {
+    long highest = groups.values().stream().mapToLong(KvCopy::highestCounter).max().orElse(0);
     for (long revision : revisions) {
       highest = Math.max(highest, revision);
     }
@@ -84,7 +84,7 @@ final class SlotSources {
   /**
    * Rejects a backup that lacks a slot, unless the slot's first owner had not been initialized yet.
    */
-  void requireAll(List<Replay> replayed) throws IOException {
+  void requireAllSlots(List<Replay> replayed) throws IOException {
     Optional<ByteString> stored =
         replayed.stream()
             .filter(group -> !group.isKv() && group.name().equals(GroupView.META))

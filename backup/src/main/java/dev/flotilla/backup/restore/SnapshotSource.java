@@ -34,7 +34,7 @@ public final class SnapshotSource implements RestoreSource {
     try (InputStream in = open()) {
       header = EtcdSnapshotFile.readHeader(in);
     } catch (IOException e) {
-      throw named(e);
+      throw withFileName(e);
     }
   }
 
@@ -42,7 +42,7 @@ public final class SnapshotSource implements RestoreSource {
     return new BufferedInputStream(Files.newInputStream(file));
   }
 
-  private IOException named(IOException problem) {
+  private IOException withFileName(IOException problem) {
     String text = String.valueOf(problem.getMessage());
     return new IOException(
         file + (text.matches("(is|has) .*") ? " " + text : " cannot be unpacked: " + problem),
@@ -56,7 +56,7 @@ public final class SnapshotSource implements RestoreSource {
   }
 
   @Override
-  public String place() {
+  public String canonicalLocation() {
     return file.toAbsolutePath().normalize().toString();
   }
 
@@ -76,61 +76,65 @@ public final class SnapshotSource implements RestoreSource {
   }
 
   @Override
-  public void readThrough() throws IOException {
+  public void verify() throws IOException {
     try (InputStream in = open()) {
       EtcdSnapshotFile.unpack(in, _ -> OutputStream.nullOutputStream());
     } catch (IOException e) {
-      throw named(e);
+      throw withFileName(e);
     }
   }
 
   @Override
   public RestoredCluster rebuild(
-      ClusterState founded, Rebuild.Options options, Workspace workspace, ProgressMeter progress)
+      ClusterState initialState,
+      Rebuild.Options options,
+      Workspace workspace,
+      ProgressMeter progress)
       throws IOException {
-    return Rebuild.of(replay(workspace, progress), founded, options, workspace, progress);
+    return Rebuild.of(replay(workspace, progress), initialState, options, workspace, progress);
   }
 
   private List<Replay> replay(Workspace workspace, ProgressMeter progress) throws IOException {
-    String folder = workspace.emptyFolder("download");
+    String directory = workspace.createEmptyDirectory("download");
     progress.begin("reading the snapshot", Files.size(file));
     try (InputStream in = open()) {
       EtcdSnapshotFile.unpack(
           in,
           name ->
-              writing(
-                  workspace.disk().open(folder + "/" + name, Disk.OpenMode.CREATE_NEW), progress));
+              outputStreamFor(
+                  workspace.disk().open(directory + "/" + name, Disk.OpenMode.CREATE_NEW),
+                  progress));
     } catch (IOException e) {
-      throw named(e);
+      throw withFileName(e);
     }
     progress.end();
     Replay keyspace = new Replay(workspace, 1, header.getGroupName(), GroupKind.GROUP_KIND_MVCC);
     replay = keyspace;
-    keyspace.install(folder);
+    keyspace.install(directory);
     keyspace.requirePosition(header.getCheckpoint().getIndex(), header.getCheckpoint().getTerm());
     keyspace.requireHash(header.getCheckpoint().getStateHash());
     return List.of(keyspace);
   }
 
-  private static OutputStream writing(DiskFile into, ProgressMeter progress) {
+  private static OutputStream outputStreamFor(DiskFile destination, ProgressMeter progress) {
     return new OutputStream() {
       private long position;
 
       @Override
-      public void write(int one) throws IOException {
-        write(new byte[] {(byte) one}, 0, 1);
+      public void write(int value) throws IOException {
+        write(new byte[] {(byte) value}, 0, 1);
       }
 
       @Override
       public void write(byte[] bytes, int offset, int length) throws IOException {
-        into.write(position, ByteBuffer.wrap(bytes, offset, length));
+        destination.write(position, ByteBuffer.wrap(bytes, offset, length));
         position += length;
         progress.advance(length);
       }
 
       @Override
       public void close() throws IOException {
-        into.close();
+        destination.close();
       }
     };
   }

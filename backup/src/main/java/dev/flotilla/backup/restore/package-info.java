@@ -5,9 +5,9 @@
  * clocks.
  *
  * <p>Writes after the restore point are lost, but clients remember their revisions. So every
- * counter resumes at a higher value, the {@link dev.flotilla.backup.restore.Floor}: log indexes,
- * slot revisions, epochs, and the revisions and lease counters of etcd keyspaces. All earlier
- * history counts as compacted, which makes watchers list again.
+ * counter resumes at a higher value, the {@link dev.flotilla.backup.restore.CounterFloor}: log
+ * indexes, slot revisions, epochs, and the revisions and lease counters of etcd keyspaces. All
+ * earlier history counts as compacted, which makes watchers list again.
  *
  * <p>The command sends each state, called a <i>seed</i>, to the group's initial voters. Only when
  * all seeds have arrived does it bootstrap the groups, the metadata group last. The nodes record a

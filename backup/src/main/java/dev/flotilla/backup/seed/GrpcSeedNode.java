@@ -25,10 +25,10 @@ import java.util.concurrent.TimeUnit;
  * first use.
  */
 public final class GrpcSeedNode implements SeedNode, AutoCloseable {
-  private static final Duration CALL = Duration.ofMinutes(2);
+  private static final Duration CALL_TIMEOUT = Duration.ofMinutes(2);
 
   /** The timeout for completing an upload, for which the node reads and syncs the whole state. */
-  private static final Duration SEAL = Duration.ofHours(1);
+  private static final Duration SEAL_TIMEOUT = Duration.ofHours(1);
 
   private final String name;
   private final ManagedChannel channel;
@@ -45,62 +45,63 @@ public final class GrpcSeedNode implements SeedNode, AutoCloseable {
 
   @Override
   public CompletableFuture<NodeStatus> status() {
-    return call(AdminGrpc.getStatusMethod(), StatusRequest.getDefaultInstance(), CALL);
+    return call(AdminGrpc.getStatusMethod(), StatusRequest.getDefaultInstance(), CALL_TIMEOUT);
   }
 
   @Override
   public CompletableFuture<SeedList> list() {
-    return call(RestoreGrpc.getListSeedsMethod(), ListSeedsRequest.getDefaultInstance(), CALL);
+    return call(
+        RestoreGrpc.getListSeedsMethod(), ListSeedsRequest.getDefaultInstance(), CALL_TIMEOUT);
   }
 
   @Override
   public CompletableFuture<?> begin(Seed seed) {
-    return call(RestoreGrpc.getBeginMethod(), seed, CALL);
+    return call(RestoreGrpc.getBeginMethod(), seed, CALL_TIMEOUT);
   }
 
   @Override
   public CompletableFuture<?> write(SeedChunk chunk) {
-    return call(RestoreGrpc.getWriteMethod(), chunk, CALL);
+    return call(RestoreGrpc.getWriteMethod(), chunk, CALL_TIMEOUT);
   }
 
   @Override
   public CompletableFuture<?> seal(SeedId seed) {
-    return call(RestoreGrpc.getSealMethod(), seed, SEAL);
+    return call(RestoreGrpc.getSealMethod(), seed, SEAL_TIMEOUT);
   }
 
   @Override
-  public CompletableFuture<?> found(SeedId seed) {
-    return call(RestoreGrpc.getFoundMethod(), seed, CALL);
+  public CompletableFuture<?> bootstrap(SeedId seed) {
+    return call(RestoreGrpc.getFoundMethod(), seed, CALL_TIMEOUT);
   }
 
   @Override
   public CompletableFuture<?> discard(SeedId seed) {
-    return call(RestoreGrpc.getDiscardMethod(), seed, CALL);
+    return call(RestoreGrpc.getDiscardMethod(), seed, CALL_TIMEOUT);
   }
 
   private <Q, A> CompletableFuture<A> call(
-      MethodDescriptor<Q, A> method, Q request, Duration limit) {
-    CompletableFuture<A> answer = new CompletableFuture<>();
+      MethodDescriptor<Q, A> method, Q request, Duration timeout) {
+    CompletableFuture<A> response = new CompletableFuture<>();
     CallOptions options =
-        CallOptions.DEFAULT.withDeadlineAfter(limit.toSeconds(), TimeUnit.SECONDS);
+        CallOptions.DEFAULT.withDeadlineAfter(timeout.toSeconds(), TimeUnit.SECONDS);
     ClientCalls.asyncUnaryCall(
         channel.newCall(method, options),
         request,
         new StreamObserver<>() {
           @Override
           public void onNext(A value) {
-            answer.complete(value);
+            response.complete(value);
           }
 
           @Override
           public void onError(Throwable failure) {
-            answer.completeExceptionally(failure);
+            response.completeExceptionally(failure);
           }
 
           @Override
           public void onCompleted() {}
         });
-    return answer;
+    return response;
   }
 
   @Override

@@ -10,14 +10,14 @@ import java.io.IOException;
  * The descriptor of a seed (the initial state of a restored group), and the local directory that
  * holds its checkpoint files.
  */
-public record SeedFiles(Seed seed, Disk disk, String folder) {
+public record SeedFiles(Seed seed, Disk disk, String directory) {
   /** Returns an instance whose descriptor lists the files in the directory. */
-  public static SeedFiles of(Seed withoutFiles, Disk disk, String folder) throws IOException {
+  public static SeedFiles of(Seed withoutFiles, Disk disk, String directory) throws IOException {
     Seed.Builder seed = withoutFiles.toBuilder();
-    for (String name : disk.list(folder)) {
-      seed.addFiles(CheckpointFiles.describe(disk, folder, name));
+    for (String name : disk.list(directory)) {
+      seed.addFiles(CheckpointFiles.describe(disk, directory, name));
     }
-    return new SeedFiles(seed.build(), disk, folder);
+    return new SeedFiles(seed.build(), disk, directory);
   }
 
   public long bytes() {

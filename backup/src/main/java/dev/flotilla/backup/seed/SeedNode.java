@@ -27,7 +27,7 @@ public interface SeedNode {
   CompletableFuture<?> seal(SeedId seed);
 
   /** Starts the node's replica from a sealed seed. The RPC's name is {@code Found}. */
-  CompletableFuture<?> found(SeedId seed);
+  CompletableFuture<?> bootstrap(SeedId seed);
 
   CompletableFuture<?> discard(SeedId seed);
 }

@@ -22,11 +22,12 @@ public final class ArchiveService {
   /** The maximum number of times that a shutdown fills and drains the spool. */
   private static final int MAX_FINISH_ROUNDS = 16;
 
-  private interface Start {
-    GenerationArchiver in(WriterSession session, String otherHistory, long gaps) throws IOException;
+  private interface ArchiverFactory {
+    GenerationArchiver create(WriterSession session, String divergenceReason, long gaps)
+        throws IOException;
   }
 
-  private final Start start;
+  private final ArchiverFactory archiverFactory;
   private final Consumer<String> log;
   private final List<ServiceTask> tasks;
   private volatile GenerationArchiver current;
@@ -35,20 +36,20 @@ public final class ArchiveService {
    * The evidence that the cluster was rolled back, or empty if there is none. Cleared when the next
    * generation has begun.
    */
-  private String otherHistory = "";
+  private String divergenceReason = "";
 
   /**
    * Creates the service and reads the target, which must be reachable.
    *
    * @param logReads the executor for reading the groups' logs. Must differ from the archive's
    *     executor, whose threads may all be blocked on the target
-   * @param spoolFolder a local directory that is used for this target only
+   * @param spoolDirectory a local directory that is used for this target only
    * @param log receives messages for operators, from any task
    */
   public ArchiveService(
       WriterSession session,
       ParallelWork logReads,
-      Target spoolFolder,
+      Target spoolDirectory,
       ServiceSettings settings,
       Clock clock,
       ProgressMeter progress,
@@ -56,17 +57,17 @@ public final class ArchiveService {
       throws IOException {
     if (session.wasEmptied()) {
       throw ArchiveException.refused(
-          session.archive().store().place()
+          session.archive().store().canonicalLocation()
               + " is empty, but the cluster has had backups there. Is its disk mounted? To begin"
               + " anew, run `flotilla backup create` on it once");
     }
     this.log = log;
-    start =
+    archiverFactory =
         (writer, reason, gaps) ->
             new GenerationArchiver(
                 writer,
                 logReads,
-                spoolFolder,
+                spoolDirectory,
                 settings,
                 clock,
                 progress,
@@ -74,16 +75,18 @@ public final class ArchiveService {
                 reason,
                 gaps,
                 this::tasks);
-    current = start.in(session, session.wentBack() ? OtherHistoryException.WENT_BACK : "", 0);
-    Duration cutEvery = settings.cutEvery();
+    current =
+        archiverFactory.create(
+            session, session.wasRolledBack() ? DivergedHistoryException.ROLLBACK_REASON : "", 0);
+    Duration cutInterval = settings.cutInterval();
     tasks =
         List.of(
-            new ServiceTask("collecting the log", this::collect, cutEvery, clock, log),
-            new ServiceTask("uploading the log", () -> current.upload(), cutEvery, clock, log),
+            new ServiceTask("collecting the log", this::collect, cutInterval, clock, log),
+            new ServiceTask("uploading the log", () -> current.upload(), cutInterval, clock, log),
             new ServiceTask(
                 "backing up and pruning",
                 () -> current.maintain(),
-                cutEvery.multipliedBy(60),
+                cutInterval.multipliedBy(60),
                 clock,
                 log));
   }
@@ -100,11 +103,11 @@ public final class ArchiveService {
   public void finish() throws IOException {
     for (int round = 0; round < MAX_FINISH_ROUNDS; round++) {
       var _ = collect();
-      boolean cutShort = current.spool().isFull();
+      boolean incomplete = current.spool().isFull();
       while (current.spool().oldest().isPresent()) {
         var _ = current.upload();
       }
-      if (!cutShort) {
+      if (!incomplete) {
         current.session().flushInventory();
         if (!current.logHasBackup()) {
           throw new IOException("the newest log has no complete backup to start from");
@@ -116,24 +119,24 @@ public final class ArchiveService {
   }
 
   private Duration collect() throws IOException {
-    if (otherHistory.isEmpty() && current.session().hasEnded()) {
-      otherHistory = OtherHistoryException.WENT_BACK;
+    if (divergenceReason.isEmpty() && current.session().hasEnded()) {
+      divergenceReason = DivergedHistoryException.ROLLBACK_REASON;
     }
-    if (otherHistory.isEmpty()) {
+    if (divergenceReason.isEmpty()) {
       try {
         return current.collect();
-      } catch (OtherHistoryException e) {
-        otherHistory = String.valueOf(e.getMessage());
+      } catch (DivergedHistoryException e) {
+        divergenceReason = String.valueOf(e.getMessage());
       }
     }
     Optional<WriterSession> next = current.session().nextGeneration();
     if (next.isPresent()) {
-      current = start.in(next.get(), otherHistory, current.gaps());
+      current = archiverFactory.create(next.get(), divergenceReason, current.gaps());
       log.accept("the generation " + next.get().generation() + " begins");
     } else {
-      current.endChain(otherHistory);
+      current.endChain(divergenceReason);
     }
-    otherHistory = "";
+    divergenceReason = "";
     return current.collect();
   }
 }

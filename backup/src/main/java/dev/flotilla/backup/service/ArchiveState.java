@@ -27,7 +27,7 @@ final class ArchiveState {
    * Whether a restore point may have been reported to the cluster, so that its loss must be
    * reported too.
    */
-  private boolean hasPromised;
+  private boolean hasReportedPoint;
 
   private String uploadedChain = "";
   private long uploadedCutMillis;
@@ -36,8 +36,8 @@ final class ArchiveState {
   /** The damaged segments, which are remembered because merging detects each one only once. */
   private final Set<SegmentName> knownDamaged = new HashSet<>();
 
-  private String lostChain = "";
-  private @Nullable ChainEnd held;
+  private String brokenChain = "";
+  private @Nullable ChainEnd retainedFrom;
 
   /**
    * Creates the state from the stored contents of the current generation (timeline of the cluster).
@@ -45,27 +45,28 @@ final class ArchiveState {
    * @param gaps the number of log gaps that the service has seen in earlier generations
    * @param earlier the progress last reported to the cluster
    */
-  ArchiveState(Generation found, long gaps, ArchiveProgress earlier) {
+  ArchiveState(Generation generation, long gaps, ArchiveProgress earlier) {
     this.gaps = gaps;
-    hasPromised = earlier.getRestorableMillis() > 0;
-    takeStock(found, List.of());
+    hasReportedPoint = earlier.getRestorableMillis() > 0;
+    refresh(generation, List.of());
   }
 
   /**
    * Recomputes the state from the stored objects. A chain counts as backed up only if nothing is
    * missing.
    */
-  synchronized void takeStock(Generation found, List<SegmentName> damaged) {
+  synchronized void refresh(Generation generation, List<SegmentName> damaged) {
     knownDamaged.addAll(damaged);
-    knownDamaged.removeIf(segment -> !found.chains().containsKey(segment.chain()));
-    hasPromised |= restorableMillis > 0;
+    knownDamaged.removeIf(segment -> !generation.chains().containsKey(segment.chain()));
+    hasReportedPoint |= restorableMillis > 0;
     backupChain = "";
     backupMillis = 0;
     newestBackupMillis = 0;
     restorableMillis = 0;
-    for (BackupManifest backup : found.backups()) {
-      if (found.damageOf(backup).isEmpty()) {
-        List<SegmentName> log = found.logAfter(backup).stream().map(StoredSegment::name).toList();
+    for (BackupManifest backup : generation.backups()) {
+      if (generation.damageOf(backup).isEmpty()) {
+        List<SegmentName> log =
+            generation.logAfter(backup).stream().map(StoredSegment::name).toList();
         List<SegmentName> intact =
             log.stream().takeWhile(it -> !knownDamaged.contains(it)).toList();
         newestBackupMillis = backup.getCut().getMillis();
@@ -75,32 +76,32 @@ final class ArchiveState {
                 .reduce(Math.max(restorableMillis, newestBackupMillis), Math::max);
         if (!backup.getChain().isEmpty()
             && intact.size() == log.size()
-            && found.missingAfter(backup).isEmpty()) {
+            && generation.missingAfter(backup).isEmpty()) {
           backupChain = backup.getChain();
           backupMillis = newestBackupMillis;
         }
       }
     }
-    advance();
+    advanceRestorableTime();
   }
 
-  synchronized void backedUp(BackupManifest backup) {
+  synchronized void onBackupCompleted(BackupManifest backup) {
     backupChain = backup.getChain();
     backupMillis = backup.getCut().getMillis();
     newestBackupMillis = backupMillis;
     restorableMillis = Math.max(restorableMillis, backupMillis);
-    advance();
+    advanceRestorableTime();
   }
 
-  synchronized void uploaded(SegmentName segment) {
+  synchronized void onSegmentUploaded(SegmentName segment) {
     if (segment.hasCuts()) {
       uploadedChain = segment.chain();
       uploadedCutMillis = segment.lastCutMillis();
-      advance();
+      advanceRestorableTime();
     }
   }
 
-  private void advance() {
+  private void advanceRestorableTime() {
     if (uploadedChain.equals(backupChain)) {
       restorableMillis = Math.max(restorableMillis, uploadedCutMillis);
     }
@@ -111,20 +112,20 @@ final class ArchiveState {
   }
 
   /** Records that the chain has lost a segment, so that nothing more is appended to it. */
-  synchronized void lose(String chain) {
-    lostChain = chain;
+  synchronized void markBroken(String chain) {
+    brokenChain = chain;
   }
 
-  synchronized boolean isLost(String chain) {
-    return lostChain.equals(chain);
+  synchronized boolean isBroken(String chain) {
+    return brokenChain.equals(chain);
   }
 
   /**
    * Makes the nodes retain the entries after {@code from} for a running backup, or releases them if
    * {@code from} is null.
    */
-  synchronized void hold(@Nullable ChainEnd from) {
-    held = from;
+  synchronized void retainLogFrom(@Nullable ChainEnd from) {
+    retainedFrom = from;
   }
 
   synchronized long gaps() {
@@ -135,29 +136,30 @@ final class ArchiveState {
     return chain.equals(backupChain);
   }
 
-  synchronized boolean isBackupDue(ChainEnd end, Duration every) {
-    return !hasBackup(end.chain()) || end.lastCutMillis() - backupMillis >= every.toMillis();
+  synchronized boolean isBackupDue(ChainEnd end, Duration interval) {
+    return !hasBackup(end.chain()) || end.lastCutMillis() - backupMillis >= interval.toMillis();
   }
 
   synchronized ArchiveProgress progress(@Nullable ChainEnd collected, long spooledBytes) {
     ArchiveProgress.Builder progress =
         ArchiveProgress.newBuilder()
             .setContinuous(true)
-            .setRestorableMillis(reportable(restorableMillis))
-            .setBackupMillis(reportable(newestBackupMillis))
+            .setRestorableMillis(toReportedMillis(restorableMillis))
+            .setBackupMillis(toReportedMillis(newestBackupMillis))
             .setGaps(gaps)
             .setSpooledBytes(spooledBytes);
-    ChainEnd needed = held == null ? collected : held;
+    ChainEnd needed = retainedFrom == null ? collected : retainedFrom;
     if (needed != null) {
       // The nodes also retain the last archived entry, which is compared to detect a diverged log.
       needed
           .positions()
-          .forEach((group, at) -> progress.putArchived(group, Math.max(0, at.getIndex() - 1)));
+          .forEach((group, position) ->
+              progress.putArchived(group, Math.max(0, position.getIndex() - 1)));
     }
     return progress.build();
   }
 
-  private long reportable(long label) {
-    return label == 0 && hasPromised ? WriterSession.NOTHING_RESTORABLE : label;
+  private long toReportedMillis(long millis) {
+    return millis == 0 && hasReportedPoint ? WriterSession.NOTHING_RESTORABLE : millis;
   }
 }

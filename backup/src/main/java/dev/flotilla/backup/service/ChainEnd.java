@@ -16,14 +16,14 @@ import java.util.zip.CRC32C;
  *
  * @param positions the last collected entry of each group
  * @param lastCutMillis the timestamp of the chain's newest cut (consistent set of log positions)
- * @param reason why the previous chain ended, or empty if unknown
+ * @param gapReason why the previous chain ended, or empty if unknown
  */
 record ChainEnd(
     String chain,
     long nextSequence,
     SortedMap<Integer, CutPosition> positions,
     long lastCutMillis,
-    String reason) {
+    String gapReason) {
 
   static SortedMap<Integer, CutPosition> byGroup(List<CutPosition> positions) {
     SortedMap<Integer, CutPosition> byGroup = new TreeMap<>();
@@ -35,7 +35,7 @@ record ChainEnd(
    * Returns an entry's position, with a checksum that distinguishes it from the entry at the same
    * position in a diverged log.
    */
-  static CutPosition.Builder at(int group, Entry entry) {
+  static CutPosition.Builder positionOf(int group, Entry entry) {
     CRC32C crc = new CRC32C();
     crc.update(
         ByteBuffer.allocate(2 * Long.BYTES + Integer.BYTES)
@@ -64,7 +64,7 @@ record ChainEnd(
           && log.getEntriesList().getLast().getIndex() == end.getIndex()) {
         ends.put(
             log.getGroup(),
-            at(log.getGroup(), log.getEntriesList().getLast()).mergeFrom(end).build());
+            positionOf(log.getGroup(), log.getEntriesList().getLast()).mergeFrom(end).build());
       }
     }
     return ends;

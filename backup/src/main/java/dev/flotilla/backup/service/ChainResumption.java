@@ -30,56 +30,57 @@ record ChainResumption(@Nullable ChainEnd end, String newestChain, String gapRea
   /**
    * Decides whether to continue the newest chain.
    *
-   * @param found the stored contents of the cluster's current timeline
-   * @param otherHistory the evidence that the cluster was rolled back, or empty if there is none
+   * @param generation the stored contents of the cluster's current timeline
+   * @param divergenceReason the evidence that the cluster was rolled back, or empty if there is
+   *     none
    */
   static ChainResumption find(
-      WriterSession session, Generation found, Spool spool, String otherHistory)
+      WriterSession session, Generation generation, Spool spool, String divergenceReason)
       throws ArchiveException {
-    SortedSet<String> chains = new TreeSet<>(found.chains().keySet());
-    found.inventory().getChainsList().forEach(extent -> chains.add(extent.getChain()));
-    found.backups().forEach(backup -> chains.add(backup.getChain()));
+    SortedSet<String> chains = new TreeSet<>(generation.chains().keySet());
+    generation.inventory().getChainsList().forEach(extent -> chains.add(extent.getChain()));
+    generation.backups().forEach(backup -> chains.add(backup.getChain()));
     spool.newest().ifPresent(segment -> chains.add(segment.chain()));
     String chain = chains.isEmpty() ? "" : chains.getLast();
-    if (chain.isEmpty() || !otherHistory.isEmpty()) {
-      return new ChainResumption(null, chain, otherHistory);
+    if (chain.isEmpty() || !divergenceReason.isEmpty()) {
+      return new ChainResumption(null, chain, divergenceReason);
     }
-    List<StoredSegment> stored = found.chain(chain).segments();
+    List<StoredSegment> stored = generation.chain(chain).segments();
     Optional<SegmentName> spooled = spool.newest().filter(segment -> segment.chain().equals(chain));
     Optional<SegmentName> last =
         spooled.or(
             () -> stored.isEmpty() ? Optional.empty() : Optional.of(stored.getLast().name()));
     // A backup may depend on segments that were not uploaded yet, and the spool may have been lost
     // since.
-    long promised =
+    long requiredSequence =
         Math.max(
-            found.recordedSequence(chain),
-            found.backups().stream()
+            generation.recordedSequence(chain),
+            generation.backups().stream()
                 .filter(backup -> backup.getChain().equals(chain))
                 .mapToLong(backup -> backup.getNextSequence() - 1)
                 .max()
                 .orElse(0));
     // A segment may be reported to the cluster before it is recorded in the inventory (the stored
     // catalog).
-    ArchiveProgress known = session.earlierProgress();
+    ArchiveProgress reported = session.earlierProgress();
     if (last.isEmpty()
-        || last.get().last() < promised
-        || known.getRestorableMillis()
-            > Math.max(Lineage.lastLabel(found), last.get().lastCutMillis())) {
+        || last.get().last() < requiredSequence
+        || reported.getRestorableMillis()
+            > Math.max(Lineage.lastLabel(generation), last.get().lastCutMillis())) {
       return new ChainResumption(null, chain, "the end of the archived log is missing");
     }
     // The reported progress is replicated state, so it is rolled back along with the nodes' data
     // directories.
     boolean killedAtFirstBackup =
-        known.getRestorableMillis() <= WriterSession.NOTHING_RESTORABLE
-            && known.getArchivedCount() > 0;
+        reported.getRestorableMillis() <= WriterSession.NOTHING_RESTORABLE
+            && reported.getArchivedCount() > 0;
     if (!killedAtFirstBackup
-        && known.getRestorableMillis()
-            < found.newestMillis() - RestorableRange.MAX_CUT_DISTANCE_MILLIS) {
+        && reported.getRestorableMillis()
+            < generation.newestMillis() - RestorableRange.MAX_CUT_DISTANCE_MILLIS) {
       return new ChainResumption(
           null, chain, "the cluster does not know the archive's newest cuts");
     }
-    String object = last.get().object();
+    String object = last.get().objectName();
     try {
       byte[] content =
           spooled.isPresent() ? spool.read(last.get()) : session.archive().store().get(object);

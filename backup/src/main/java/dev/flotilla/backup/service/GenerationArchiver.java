@@ -7,7 +7,7 @@ import dev.flotilla.backup.format.SegmentName;
 import dev.flotilla.backup.progress.ProgressMeter;
 import dev.flotilla.backup.storage.Target;
 import dev.flotilla.backup.write.BackupJob;
-import dev.flotilla.backup.write.Pruned;
+import dev.flotilla.backup.write.PruneResult;
 import dev.flotilla.backup.write.Pruner;
 import dev.flotilla.backup.write.SegmentMerger;
 import dev.flotilla.backup.write.WriterSession;
@@ -36,8 +36,8 @@ import org.jspecify.annotations.Nullable;
  * a backup to be restorable.
  */
 final class GenerationArchiver {
-  private static final Duration IDLE = Duration.ofMillis(100);
-  private static final Duration LEVEL_EVERY = Duration.ofMinutes(1);
+  private static final Duration IDLE_DELAY = Duration.ofMillis(100);
+  private static final Duration LEVEL_REFRESH_INTERVAL = Duration.ofMinutes(1);
 
   /** The maximum number of segments uploaded before the inventory and the cluster are updated. */
   private static final int UPLOAD_BATCH = 8;
@@ -47,7 +47,7 @@ final class GenerationArchiver {
   private final Clock clock;
   private final ProgressMeter progress;
   private final Consumer<String> log;
-  private final ServicePeriod period;
+  private final ServiceRetentionPeriod retention;
   private final Spool spool;
   private final ArchiveState state;
   private final LogCollector collector;
@@ -58,32 +58,33 @@ final class GenerationArchiver {
   private final Supplier<List<ServiceTask>> serviceTasks;
 
   /** Serializes cuts, so that their timestamps are in the same order as their log positions. */
-  private final Object cutTurn = new Object();
+  private final Object cutLock = new Object();
 
-  private final Object reportTurn = new Object();
+  private final Object reportLock = new Object();
 
   // Each of the following fields is accessed by only one task.
-  private long levelNanos;
+  private long levelRefreshedNanos;
   private boolean spoolWasFull;
-  private @Nullable SegmentName notEntered;
+  private @Nullable SegmentName unrecordedSegment;
   private long pruneAtNanos;
-  private Map<String, ArchiveException> damageMetByPruning = Map.of();
+  private Map<String, ArchiveException> damageFoundByPruning = Map.of();
 
   /**
    * Creates the archiver and reads the target, which must be reachable.
    *
-   * @param otherHistory the evidence that the cluster was rolled back, or empty if there is none
+   * @param divergenceReason the evidence that the cluster was rolled back, or empty if there is
+   *     none
    * @param gaps the number of log gaps that the service has seen so far
    */
   GenerationArchiver(
       WriterSession session,
       ParallelWork logReads,
-      Target spoolFolder,
+      Target spoolDirectory,
       ServiceSettings settings,
       Clock clock,
       ProgressMeter progress,
       Consumer<String> log,
-      String otherHistory,
+      String divergenceReason,
       long gaps,
       Supplier<List<ServiceTask>> serviceTasks)
       throws IOException {
@@ -92,20 +93,20 @@ final class GenerationArchiver {
     this.clock = clock;
     this.progress = progress;
     this.log = log;
-    period = new ServicePeriod(settings.keep(), clock);
+    retention = new ServiceRetentionPeriod(settings.retention(), clock);
     this.serviceTasks = serviceTasks;
-    Generation found = session.read();
+    Generation generation = session.read();
     try {
-      session.completeInventory(found);
+      session.completeInventory(generation);
     } catch (ArchiveException e) {
       if (!e.isFull()) { // pruning may free space later
         throw e;
       }
     }
-    spool = new Spool(session.archive().store().on(spoolFolder), settings.spoolBytes());
-    spool.load(found);
-    state = new ArchiveState(found, gaps, session.earlierProgress());
-    ChainResumption resumed = ChainResumption.find(session, found, spool, otherHistory);
+    spool = new Spool(session.archive().store().withTarget(spoolDirectory), settings.spoolBytes());
+    spool.load(generation);
+    state = new ArchiveState(generation, gaps, session.earlierProgress());
+    ChainResumption resumed = ChainResumption.find(session, generation, spool, divergenceReason);
     collector =
         new LogCollector(
             session,
@@ -114,15 +115,16 @@ final class GenerationArchiver {
             resumed.end(),
             resumed.newestChain(),
             resumed.gapReason(),
-            this::gap);
+            this::onGap);
     if (!resumed.gapReason().isEmpty()) {
-      gap(resumed.gapReason());
+      onGap(resumed.gapReason());
     }
     pruneAtNanos = clock.nanoTime();
-    levelNanos = clock.nanoTime();
-    pruning = new ServiceTask("pruning", this::prune, settings.pruneEvery(), clock, log);
+    levelRefreshedNanos = clock.nanoTime();
+    pruning = new ServiceTask("pruning", this::prune, settings.pruneInterval(), clock, log);
     merging =
-        new ServiceTask("merging the log", this::mergeAndCheck, settings.pruneEvery(), clock, log);
+        new ServiceTask(
+            "merging the log", this::mergeAndCheck, settings.pruneInterval(), clock, log);
   }
 
   WriterSession session() {
@@ -147,15 +149,15 @@ final class GenerationArchiver {
     collector.endChain(reason);
   }
 
-  private void gap(String reason) {
+  private void onGap(String reason) {
     state.countGap();
     log.accept("the log has a gap, so a new backup follows: " + reason);
   }
 
   Duration collect() throws IOException {
-    long began = clock.nanoTime();
+    long startNanos = clock.nanoTime();
     ChainEnd end = collector.end();
-    if (end != null && state.isLost(end.chain())) {
+    if (end != null && state.isBroken(end.chain())) {
       collector.endChain("a segment is damaged");
     }
     if (spool.isFull() != spoolWasFull) {
@@ -165,25 +167,25 @@ final class GenerationArchiver {
               ? "the spool is full; the nodes keep the log as far as limits.wal-bytes allows"
               : "the spool has room again");
     }
-    SourceException noCut = null;
+    SourceException cutFailure = null;
     if (!spoolWasFull) {
       ArchivedCut cut = null;
       try {
         Cut taken = cut();
-        collector.noteGroups(taken);
-        cut = session.archived(taken);
+        collector.updateGroups(taken);
+        cut = session.toArchivedCut(taken);
         refreshLevel(taken);
       } catch (SourceException e) {
-        noCut = e;
+        cutFailure = e;
       }
       collector.collect(cut, session.level(), this::reportIfPossible);
-      noCut = noCut == null ? collector.unread().orElse(null) : noCut;
+      cutFailure = cutFailure == null ? collector.readFailure().orElse(null) : cutFailure;
     }
     report();
-    if (noCut != null) {
-      throw noCut;
+    if (cutFailure != null) {
+      throw cutFailure;
     }
-    Duration left = settings.cutEvery().minusNanos(clock.nanoTime() - began);
+    Duration left = settings.cutInterval().minusNanos(clock.nanoTime() - startNanos);
     return left.isPositive() ? left : Duration.ZERO;
   }
 
@@ -193,15 +195,15 @@ final class GenerationArchiver {
    * end the chain needlessly.
    */
   private void refreshLevel(Cut cut) throws SourceException {
-    if (clock.nanoTime() - levelNanos >= LEVEL_EVERY.toNanos()
+    if (clock.nanoTime() - levelRefreshedNanos >= LEVEL_REFRESH_INTERVAL.toNanos()
         || (session.level() < Levels.V0_4 && collector.lacksGroupOf(cut))) {
-      levelNanos = clock.nanoTime();
+      levelRefreshedNanos = clock.nanoTime();
       var _ = session.refreshLevel();
     }
   }
 
   private Cut cut() throws SourceException {
-    synchronized (cutTurn) {
+    synchronized (cutLock) {
       return session.source().cut();
     }
   }
@@ -209,23 +211,24 @@ final class GenerationArchiver {
   Duration upload() throws IOException {
     for (int count = 0; count < UPLOAD_BATCH && spool.oldest().isPresent(); count++) {
       SegmentName name = spool.oldest().orElseThrow();
-      if (notEntered != null && !notEntered.chain().equals(name.chain())) {
+      if (unrecordedSegment != null && !unrecordedSegment.chain().equals(name.chain())) {
         break;
       }
-      Optional<byte[]> content = state.isLost(name.chain()) ? Optional.empty() : readSpooled(name);
+      Optional<byte[]> content =
+          state.isBroken(name.chain()) ? Optional.empty() : readSpooled(name);
       if (content.isPresent()) {
-        session.put(name.object(), content.get());
-        state.uploaded(name);
-        notEntered = name;
+        session.put(name.objectName(), content.get());
+        state.onSegmentUploaded(name);
+        unrecordedSegment = name;
       }
       spool.removeOldest();
     }
-    if (notEntered != null) {
-      session.enterSegment(notEntered);
-      notEntered = null;
+    if (unrecordedSegment != null) {
+      session.recordSegment(unrecordedSegment);
+      unrecordedSegment = null;
       reportIfPossible();
     }
-    return spool.oldest().isPresent() ? Duration.ZERO : IDLE;
+    return spool.oldest().isPresent() ? Duration.ZERO : IDLE_DELAY;
   }
 
   private Optional<byte[]> readSpooled(SegmentName name) throws ArchiveException {
@@ -236,48 +239,48 @@ final class GenerationArchiver {
         throw e;
       }
       log.accept("in the spool, " + e.getMessage());
-      state.lose(name.chain());
+      state.markBroken(name.chain());
       return Optional.empty();
     }
   }
 
   Duration maintain() throws IOException {
     ChainEnd end = collector.end();
-    if (end == null || state.isLost(end.chain())) {
-      return IDLE;
+    if (end == null || state.isBroken(end.chain())) {
+      return IDLE_DELAY;
     }
     // Prune first, because a full target cannot accept a backup until space is freed.
     if (clock.nanoTime() - pruneAtNanos >= 0) {
-      pruneAtNanos = clock.nanoTime() + settings.pruneEvery().toNanos();
+      pruneAtNanos = clock.nanoTime() + settings.pruneInterval().toNanos();
       var _ = pruning.step();
       var _ = merging.step();
     }
-    if (state.isBackupDue(end, settings.backupEvery())) {
+    if (state.isBackupDue(end, settings.backupInterval())) {
       try {
-        BackupJob.Result made =
+        BackupJob.Result result =
             new BackupJob(session, new ChainLink(), progress, settings.readBack()).run();
         log.accept(
             "backup %s is complete: %d bytes, of which %d were sent"
-                .formatted(made.manifest().getId(), made.bytes(), made.sentBytes()));
+                .formatted(result.manifest().getId(), result.bytes(), result.sentBytes()));
       } finally {
-        state.hold(null);
+        state.retainLogFrom(null);
       }
     }
-    return IDLE;
+    return IDLE_DELAY;
   }
 
   private Duration prune() throws IOException {
-    damageMetByPruning = Map.of();
-    Pruned pruned =
-        new Pruner(session, progress, false).prune(period, collector::newestChain, _ -> {});
-    damageMetByPruning = pruned.damage();
+    damageFoundByPruning = Map.of();
+    PruneResult pruned =
+        new Pruner(session, progress, false).prune(retention, collector::newestChain, _ -> {});
+    damageFoundByPruning = pruned.damage();
     if (!pruned.backups().isEmpty()) {
       log.accept("pruned the backups " + String.join(", ", pruned.backups()));
     }
     if (!pruned.problems().isEmpty()) {
       throw new IOException(String.join("; ", pruned.problems()));
     }
-    return settings.pruneEvery();
+    return settings.pruneInterval();
   }
 
   /**
@@ -285,27 +288,27 @@ final class GenerationArchiver {
    * backup, without which the later log is useless.
    */
   private Duration mergeAndCheck() throws IOException {
-    Generation found = session.read().withDamage(damageMetByPruning).intact();
+    Generation generation = session.read().withDamage(damageFoundByPruning).intact();
     List<SegmentName> damaged = List.of();
     try {
-      damaged = new SegmentMerger(session).merge(found);
-      damaged.forEach(segment -> log.accept(segment.object() + " is damaged"));
+      damaged = new SegmentMerger(session).merge(generation);
+      damaged.forEach(segment -> log.accept(segment.objectName() + " is damaged"));
     } finally {
       String chain = collector.newestChain();
       boolean hadBackup = state.hasBackup(chain);
-      state.takeStock(found, damaged);
+      state.refresh(generation, damaged);
       if (hadBackup && !state.hasBackup(chain)) {
-        gap("the target has lost objects");
+        onGap("the target has lost objects");
       }
     }
-    return settings.pruneEvery();
+    return settings.pruneInterval();
   }
 
   private void report() throws SourceException {
-    synchronized (reportTurn) {
+    synchronized (reportLock) {
       ArchiveProgress.Builder report = state.progress(collector.end(), spool.bytes()).toBuilder();
       Stream.concat(serviceTasks.get().stream(), Stream.of(pruning, merging))
-          .forEach(task -> task.failing().ifPresent(report::addFailingTasks));
+          .forEach(task -> task.persistentFailure().ifPresent(report::addFailingTasks));
       session.report(report.build());
     }
   }
@@ -323,9 +326,9 @@ final class GenerationArchiver {
     private @Nullable ChainEnd from;
 
     @Override
-    public void hold() {
+    public void retainLogs() {
       from = collector.end();
-      state.hold(from);
+      state.retainLogFrom(from);
     }
 
     @Override
@@ -346,19 +349,19 @@ final class GenerationArchiver {
                   .allMatch(it -> end.positions().containsKey(it.getGroup())))) {
         manifest.setChain(end.chain()).setNextSequence(end.nextSequence());
         if (!state.hasBackup(end.chain())) {
-          manifest.setGapReason(end.reason());
+          manifest.setGapReason(end.gapReason());
         }
       }
     }
 
     @Override
-    public void release() {
-      state.hold(null);
+    public void releaseLogs() {
+      state.retainLogFrom(null);
     }
 
     @Override
-    public void completed(BackupManifest manifest) {
-      state.backedUp(manifest);
+    public void onCompleted(BackupManifest manifest) {
+      state.onBackupCompleted(manifest);
       reportIfPossible();
     }
   }

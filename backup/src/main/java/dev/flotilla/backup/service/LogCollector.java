@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
 final class LogCollector {
   /** Receives the reason when a gap ends a chain. */
   interface Listener {
-    void gap(String reason);
+    void onGap(String reason);
   }
 
   private final WriterSession session;
@@ -59,13 +59,13 @@ final class LogCollector {
   private LogSegment.Builder segment = LogSegment.newBuilder();
   private SortedMap<Integer, CutPosition> positions = new TreeMap<>();
   private long segmentBytes;
-  private int level;
+  private int featureLevel;
 
   /** The groups of the newest cut, by id. */
   private Map<Integer, CutGroup> groups = Map.of();
 
   /** The failure that prevented reading a group in the current round, if any. */
-  private @Nullable SourceException unread;
+  private @Nullable SourceException readFailure;
 
   /**
    * Creates a collector.
@@ -101,7 +101,7 @@ final class LogCollector {
   }
 
   /** Records the names and kinds of the cut's groups. */
-  void noteGroups(Cut cut) {
+  void updateGroups(Cut cut) {
     groups = cut.getGroupsList().stream().collect(Collectors.toMap(CutGroup::getGroup, it -> it));
   }
 
@@ -116,7 +116,7 @@ final class LogCollector {
   void endChain(String reason) {
     end = null;
     gapReason = reason;
-    listener.gap(reason);
+    listener.onGap(reason);
   }
 
   /**
@@ -126,21 +126,21 @@ final class LogCollector {
    * @param cut the cut that was just taken, or null if taking it failed
    * @param clusterLevel the last known feature level (the cluster-wide format version)
    * @param afterSegment runs after each full segment, so that nodes can compact during a long round
-   * @throws OtherHistoryException if a log has diverged from the archive; no diverged entry is
+   * @throws DivergedHistoryException if a log has diverged from the archive; no diverged entry is
    *     spooled
    */
   void collect(@Nullable ArchivedCut cut, int clusterLevel, Runnable afterSegment)
       throws IOException {
-    level = Math.max(level, clusterLevel);
-    unread = null;
+    featureLevel = Math.max(featureLevel, clusterLevel);
+    readFailure = null;
     ChainEnd from = end;
     if (from != null) {
-      begin(from.positions());
+      beginSegment(from.positions());
       if (cut != null) {
         requireSameHistory(cut);
         // Release 0.3 restores only the groups in a backup, so at its feature level a new group
         // needs a new chain and backup.
-        if (level >= Levels.V0_4) {
+        if (featureLevel >= Levels.V0_4) {
           followAddedGroups(cut, from.nextSequence());
         }
       }
@@ -172,11 +172,11 @@ final class LogCollector {
   }
 
   /** Returns the failure that prevented the last round from reading a group, if any. */
-  Optional<SourceException> unread() {
-    return Optional.ofNullable(unread);
+  Optional<SourceException> readFailure() {
+    return Optional.ofNullable(readFailure);
   }
 
-  private void begin(SortedMap<Integer, CutPosition> from) {
+  private void beginSegment(SortedMap<Integer, CutPosition> from) {
     positions = new TreeMap<>(from);
     segment = LogSegment.newBuilder();
     segmentBytes = 0;
@@ -222,7 +222,7 @@ final class LogCollector {
       chain = ObjectNames.backupId(ObjectNames.millisOf(newestChain) + 1);
     }
     newestChain = chain;
-    begin(ChainEnd.byGroup(cut.getPositionsList()));
+    beginSegment(ChainEnd.byGroup(cut.getPositionsList()));
     reads.forEach(
         cut.getPositionsList(), this::withChecksum, (_, at) -> positions.put(at.getGroup(), at));
     segment.addCuts(cut);
@@ -234,7 +234,7 @@ final class LogCollector {
       LogPage page = session.source().readLog(at.getGroup(), at.getIndex(), 1);
       return page.getEntriesCount() == 0
           ? at
-          : ChainEnd.at(at.getGroup(), page.getEntries(0)).mergeFrom(at).build();
+          : ChainEnd.positionOf(at.getGroup(), page.getEntries(0)).mergeFrom(at).build();
     } catch (SourceException _) {
       return at; // the checksum is set with the group's next entry
     }
@@ -244,14 +244,14 @@ final class LogCollector {
    * Checks that the cut extends the archived logs. Committed entries change only if the nodes' data
    * directories were rolled back to a copy.
    */
-  private void requireSameHistory(ArchivedCut cut) throws OtherHistoryException {
+  private void requireSameHistory(ArchivedCut cut) throws DivergedHistoryException {
     for (CutPosition at : cut.getPositionsList()) {
       CutPosition known = positions.get(at.getGroup());
       if (known != null
           && (at.getIndex() < known.getIndex()
               || at.getTerm() < known.getTerm()
               || (at.getIndex() == known.getIndex() && !isSameState(at, known)))) {
-        throw new OtherHistoryException(at.getGroup());
+        throw new DivergedHistoryException(at.getGroup());
       }
     }
   }
@@ -275,8 +275,8 @@ final class LogCollector {
         if (page.getEntriesCount() == 0) {
           return page;
         }
-        if (ChainEnd.at(group, page.getEntries(0)).getEntryCrc() != last.getEntryCrc()) {
-          throw new OtherHistoryException(group);
+        if (ChainEnd.positionOf(group, page.getEntries(0)).getEntryCrc() != last.getEntryCrc()) {
+          throw new DivergedHistoryException(group);
         }
         // A large entry fills a page alone, in which case the following entries need a second read.
         if (page.getEntriesCount() > 1 || page.getAppliedIndex() <= last.getIndex()) {
@@ -308,37 +308,40 @@ final class LogCollector {
   private Optional<String> readLogs(Map<Integer, CutPosition> wanted, Runnable afterSegment)
       throws IOException {
     Round round = new Round(afterSegment);
-    round.behind.addAll(positions.keySet());
-    while (!round.behind.isEmpty() && !round.isOver()) {
+    round.laggingGroups.addAll(positions.keySet());
+    while (!round.laggingGroups.isEmpty() && !round.isOver()) {
       List<CutPosition> due =
-          round.behind.stream().map(this::position).filter(at -> isDue(at, wanted)).toList();
-      round.behind.clear();
-      reads.forEach(due, round::read, (last, answer) -> round.take(last.getGroup(), answer));
+          round.laggingGroups.stream()
+              .map(this::position)
+              .filter(at -> needsRead(at, wanted))
+              .toList();
+      round.laggingGroups.clear();
+      reads.forEach(due, round::read, (last, result) -> round.accept(last.getGroup(), result));
     }
     return Optional.ofNullable(round.gap);
   }
 
-  private static boolean isDue(CutPosition last, Map<Integer, CutPosition> wanted) {
+  private static boolean needsRead(CutPosition last, Map<Integer, CutPosition> wanted) {
     CutPosition atCut = wanted.get(last.getGroup());
     return wanted.isEmpty() || (atCut != null && atCut.getIndex() > last.getIndex());
   }
 
   /** The result of reading one page of a log. The page is empty if the read failed. */
-  private record Answer(LogPage page, @Nullable SourceException failure) {}
+  private record ReadResult(LogPage page, @Nullable SourceException failure) {}
 
   /**
    * The state of one pass over all groups' logs. Only {@link #read} runs outside the collector's
    * thread.
    */
   private final class Round {
-    final List<Integer> behind = new ArrayList<>();
+    final List<Integer> laggingGroups = new ArrayList<>();
     volatile @Nullable String gap;
 
     /**
      * Each group's applied index when its first page was read. Reading stops there, so that the
      * round terminates.
      */
-    private final SortedMap<Integer, Long> goals = new TreeMap<>();
+    private final SortedMap<Integer, Long> targetIndexes = new TreeMap<>();
 
     private final Runnable afterSegment;
 
@@ -350,36 +353,37 @@ final class LogCollector {
       return gap != null || spool.isFull();
     }
 
-    Answer read(CutPosition last) throws IOException {
+    ReadResult read(CutPosition last) throws IOException {
       try {
-        return new Answer(isOver() ? LogPage.getDefaultInstance() : readAfter(last), null);
+        return new ReadResult(isOver() ? LogPage.getDefaultInstance() : readAfter(last), null);
       } catch (SourceException e) {
-        return new Answer(LogPage.getDefaultInstance(), e);
+        return new ReadResult(LogPage.getDefaultInstance(), e);
       }
     }
 
-    void take(int group, Answer answer) throws IOException {
+    void accept(int group, ReadResult result) throws IOException {
       if (isOver()) {
         return;
       }
-      SourceException failure = answer.failure();
+      SourceException failure = result.failure();
       if (failure != null) {
         switch (failure.reason()) {
           case COMPACTED ->
               gap =
                   "the nodes have compacted entries of group " + group + " that the archive lacks";
-          case UNAVAILABLE -> unread = failure;
+          case UNAVAILABLE -> readFailure = failure;
           case NO_SUCH_GROUP -> {}
           default -> throw failure;
         }
       }
-      LogPage page = answer.page();
+      LogPage page = result.page();
       if (page.getEntriesCount() == 0) {
         return;
       }
       add(group, page);
-      if (position(group).getIndex() < goals.computeIfAbsent(group, _ -> page.getAppliedIndex())) {
-        behind.add(group);
+      if (position(group).getIndex()
+          < targetIndexes.computeIfAbsent(group, _ -> page.getAppliedIndex())) {
+        laggingGroups.add(group);
       }
       if (segmentBytes >= BackupJob.OBJECT_BYTES) {
         flush();
@@ -392,7 +396,7 @@ final class LogCollector {
     Entry last = page.getEntriesList().getLast();
     GroupEntries.Builder entries =
         segment.addLogsBuilder().setGroup(group).addAllEntries(page.getEntriesList());
-    CutPosition.Builder position = ChainEnd.at(group, last);
+    CutPosition.Builder position = ChainEnd.positionOf(group, last);
     if (page.hasStateHash()) {
       entries.setStateHash(page.getStateHash());
       position.setStateHash(page.getStateHash());
@@ -401,7 +405,7 @@ final class LogCollector {
     positions.put(group, position.build());
     segmentBytes += page.getSerializedSize();
     GroupKind kind = groups.getOrDefault(group, CutGroup.getDefaultInstance()).getKind();
-    if (level < Levels.NEWEST && kind == GroupKind.GROUP_KIND_KV) {
+    if (featureLevel < Levels.NEWEST && kind == GroupKind.GROUP_KIND_KV) {
       page.getEntriesList().forEach(this::raiseLevel);
     }
   }
@@ -418,7 +422,8 @@ final class LogCollector {
     byte[] frame = entry.getPayload().toByteArray();
     if (CommandFrame.isFromClients(frame)) {
       for (byte[] command : CommandFrame.decode(frame)) {
-        level = Math.max(level, CommandOperation.levelOf(ByteString.copyFrom(command)));
+        featureLevel =
+            Math.max(featureLevel, CommandOperation.levelOf(ByteString.copyFrom(command)));
       }
     }
   }
@@ -430,7 +435,7 @@ final class LogCollector {
   }
 
   private void flush(ChainEnd from) throws IOException {
-    LogSegment full = segment.setLevel(level).addAllEnds(positions.values()).build();
+    LogSegment full = segment.setLevel(featureLevel).addAllEnds(positions.values()).build();
     long sequence = from.nextSequence();
     SegmentName name =
         SegmentName.of(session.generation(), from.chain(), sequence, sequence, full.getCutsList());
@@ -441,7 +446,7 @@ final class LogCollector {
             sequence + 1,
             positions,
             Math.max(from.lastCutMillis(), name.lastCutMillis()),
-            from.reason());
-    begin(positions);
+            from.gapReason());
+    beginSegment(positions);
   }
 }

@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  * its first failure, one failure per minute after that, and its recovery.
  */
 public final class ServiceTask {
-  private static final Duration LOG_EVERY = Duration.ofMinutes(1);
-  private static final Duration FIRST_PAUSE = Duration.ofMillis(250);
+  private static final Duration LOG_INTERVAL = Duration.ofMinutes(1);
+  private static final Duration INITIAL_BACKOFF = Duration.ofMillis(250);
 
   /** Performs the work that is due, and returns the delay until the next run. */
   interface Work {
@@ -26,7 +26,7 @@ public final class ServiceTask {
 
   private final String name;
   private final Work work;
-  private final Duration longestPause;
+  private final Duration maxBackoff;
   private final Clock clock;
   private final Consumer<String> log;
 
@@ -35,10 +35,10 @@ public final class ServiceTask {
   private long firstFailureNanos;
   private volatile @Nullable String failure;
 
-  ServiceTask(String name, Work work, Duration longestPause, Clock clock, Consumer<String> log) {
+  ServiceTask(String name, Work work, Duration maxBackoff, Clock clock, Consumer<String> log) {
     this.name = name;
     this.work = work;
-    this.longestPause = longestPause;
+    this.maxBackoff = maxBackoff;
     this.clock = clock;
     this.log = log;
   }
@@ -63,20 +63,20 @@ public final class ServiceTask {
       }
       return pause;
     } catch (IOException e) {
-      if (isFinal(e)) {
+      if (isFatal(e)) {
         throw e;
       }
-      return failed(Objects.requireNonNullElse(e.getMessage(), e.toString()));
+      return onFailure(Objects.requireNonNullElse(e.getMessage(), e.toString()));
     }
   }
 
   /** Runs the task like {@link #step}, but also logs and retries runtime exceptions. */
-  public Duration stepDespiteBugs() throws IOException {
+  public Duration stepCatchingUnchecked() throws IOException {
     try {
       return step();
     } catch (RuntimeException e) {
-      StackTraceElement[] calls = e.getStackTrace();
-      return failed(calls.length == 0 ? e.toString() : e + " at " + calls[0]);
+      StackTraceElement[] stack = e.getStackTrace();
+      return onFailure(stack.length == 0 ? e.toString() : e + " at " + stack[0]);
     }
   }
 
@@ -84,27 +84,27 @@ public final class ServiceTask {
    * Returns the failure to show in the cluster's status, or empty unless the task keeps failing.
    * May be called from any thread.
    */
-  Optional<FailingTask> failing() {
+  Optional<FailingTask> persistentFailure() {
     return Optional.ofNullable(failure)
-        .map(why -> FailingTask.newBuilder().setName(name).setProblem(why).build());
+        .map(message -> FailingTask.newBuilder().setName(name).setProblem(message).build());
   }
 
-  private Duration failed(String why) {
+  private Duration onFailure(String message) {
     long now = clock.nanoTime();
     if (failures == 0) {
       firstFailureNanos = now;
-    } else if (now - firstFailureNanos >= Tasks.KEEPS_FAILING_NANOS) {
-      failure = why;
+    } else if (now - firstFailureNanos >= Tasks.PERSISTENT_FAILURE_NANOS) {
+      failure = message;
     }
-    if (failures == 0 || now - loggedNanos >= LOG_EVERY.toNanos()) {
-      log.accept(name + " has failed and will be repeated: " + why);
+    if (failures == 0 || now - loggedNanos >= LOG_INTERVAL.toNanos()) {
+      log.accept(name + " has failed and will be repeated: " + message);
       loggedNanos = now;
     }
-    Duration pause = FIRST_PAUSE.multipliedBy(1L << Math.min(failures++, 16));
-    return pause.compareTo(longestPause) < 0 ? pause : longestPause;
+    Duration pause = INITIAL_BACKOFF.multipliedBy(1L << Math.min(failures++, 16));
+    return pause.compareTo(maxBackoff) < 0 ? pause : maxBackoff;
   }
 
-  private static boolean isFinal(IOException failure) {
+  private static boolean isFatal(IOException failure) {
     return failure instanceof SourceException cluster
         && (cluster.reason() == SourceException.Reason.LEASE_LOST
             || cluster.reason() == SourceException.Reason.REFUSED);

@@ -35,21 +35,21 @@ final class Spool {
    * segments) in backup storage, and deletes the others. A writer on another machine may since have
    * uploaded different segments with the same sequence numbers.
    *
-   * @param target the stored contents of the cluster's current timeline
+   * @param generation the stored contents of the cluster's current timeline
    */
-  synchronized void load(Generation target) throws ArchiveException {
+  synchronized void load(Generation generation) throws ArchiveException {
     Set<String> uploaded = new HashSet<>();
-    target.objects().forEach(object -> uploaded.add(object.name()));
+    generation.objects().forEach(object -> uploaded.add(object.name()));
     Map<String, Long> next = new HashMap<>();
-    for (Target.Listed object : store.list("")) {
+    for (Target.ObjectInfo object : store.list("")) {
       SegmentName name =
           SegmentName.parse(object.name())
-              .filter(
-                  it -> it.generation().equals(target.name()) && !uploaded.contains(it.object()))
+              .filter(it ->
+                  it.generation().equals(generation.name()) && !uploaded.contains(it.objectName()))
               .orElse(null);
       if (name != null) {
         long wanted =
-            next.getOrDefault(name.chain(), target.chain(name.chain()).lastSequence() + 1);
+            next.getOrDefault(name.chain(), generation.chain(name.chain()).lastSequence() + 1);
         boolean follows = name.first() == wanted;
         next.put(name.chain(), follows ? name.last() + 1 : 0);
         if (follows) {
@@ -63,7 +63,7 @@ final class Spool {
   }
 
   void add(SegmentName name, LogSegment segment) throws ArchiveException {
-    int size = store.put(name.object(), segment.toByteArray());
+    int size = store.put(name.objectName(), segment.toByteArray());
     synchronized (this) {
       waiting.add(new StoredSegment(name, size));
       bytes += size;
@@ -71,7 +71,7 @@ final class Spool {
   }
 
   byte[] read(SegmentName name) throws ArchiveException {
-    return store.get(name.object());
+    return store.get(name.objectName());
   }
 
   synchronized Optional<SegmentName> oldest() {
@@ -84,7 +84,7 @@ final class Spool {
 
   /** Deletes the oldest segment. Only the upload task may call this method. */
   void removeOldest() throws ArchiveException {
-    store.delete(oldest().orElseThrow().object());
+    store.delete(oldest().orElseThrow().objectName());
     synchronized (this) {
       bytes -= waiting.removeFirst().size();
     }

@@ -17,6 +17,6 @@ public final class ForeignFiles {
   public static boolean includes(String name) {
     return name.startsWith("/")
         || name.endsWith("_$folder$")
-        || Arrays.stream(name.split("/")).anyMatch(SystemFiles::includes);
+        || Arrays.stream(name.split("/")).anyMatch(SystemFiles::isSystemFile);
   }
 }

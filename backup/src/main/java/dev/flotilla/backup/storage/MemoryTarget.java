@@ -20,9 +20,9 @@ public final class MemoryTarget implements Target {
   }
 
   @Override
-  public synchronized List<Listed> list(String folder) {
-    return objects.subMap(folder, folder + Character.MAX_VALUE).entrySet().stream()
-        .map(object -> new Listed(object.getKey(), object.getValue().length))
+  public synchronized List<ObjectInfo> list(String prefix) {
+    return objects.subMap(prefix, prefix + Character.MAX_VALUE).entrySet().stream()
+        .map(object -> new ObjectInfo(object.getKey(), object.getValue().length))
         .toList();
   }
 

@@ -21,47 +21,48 @@ import java.util.Set;
  * that user can still access it.
  */
 public final class PrivateFiles {
-  private static final Set<PosixFilePermission> FOLDER =
+  private static final Set<PosixFilePermission> DIRECTORY_PERMISSIONS =
       PosixFilePermissions.fromString("rwx------");
-  private static final Set<PosixFilePermission> FILE = PosixFilePermissions.fromString("rw-------");
+  private static final Set<PosixFilePermission> FILE_PERMISSIONS =
+      PosixFilePermissions.fromString("rw-------");
 
-  private static final int ROOT = 0;
+  private static final int ROOT_UID = 0;
   private static final int OTHERS_WRITE = 2;
 
   private PrivateFiles() {}
 
   /** Durably creates the missing directories of a path, leaving existing ones unchanged. */
-  public static void createFolders(Path folder) throws IOException {
-    Path absolute = folder.toAbsolutePath();
+  public static void createDirectories(Path directory) throws IOException {
+    Path absolute = directory.toAbsolutePath();
     if (!Files.isDirectory(absolute)) {
-      createFolders(parent(absolute));
-      createFolder(absolute);
+      createDirectories(parent(absolute));
+      createDirectory(absolute);
     }
   }
 
   /** Durably creates one directory, unless it exists. */
-  static void createFolder(Path folder) throws IOException {
-    if (Files.isDirectory(folder)) {
+  static void createDirectory(Path directory) throws IOException {
+    if (Files.isDirectory(directory)) {
       return;
     }
     try {
-      Files.createDirectory(folder, PosixFilePermissions.asFileAttribute(FOLDER));
+      Files.createDirectory(directory, PosixFilePermissions.asFileAttribute(DIRECTORY_PERMISSIONS));
     } catch (FileAlreadyExistsException e) {
-      if (!Files.isDirectory(folder)) {
-        throw new IOException(folder + " is not a folder", e);
+      if (!Files.isDirectory(directory)) {
+        throw new IOException(directory + " is not a folder", e);
       }
       return;
     }
-    var _ = handOver(folder);
-    sync(parent(folder));
+    var _ = inheritOwner(directory);
+    sync(parent(directory));
   }
 
-  /** Creates a file, failing if it exists. The caller should then call {@link #handOver}. */
+  /** Creates a file, failing if it exists. The caller should then call {@link #inheritOwner}. */
   public static FileChannel createFile(Path file) throws IOException {
     return FileChannel.open(
         file,
         Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
-        PosixFilePermissions.asFileAttribute(FILE));
+        PosixFilePermissions.asFileAttribute(FILE_PERMISSIONS));
   }
 
   /**
@@ -71,17 +72,17 @@ public final class PrivateFiles {
    * @return false if the directory's owner is left without access, because only root can change
    *     ownership
    */
-  public static boolean handOver(Path file) throws IOException {
-    Map<String, Object> folder = Files.readAttributes(parent(file), "unix:uid,gid,mode");
-    Object owner = Objects.requireNonNull(folder.get("uid"));
-    if (owner.equals(ROOT)
-        || ((int) Objects.requireNonNull(folder.get("mode")) & OTHERS_WRITE) != 0
+  public static boolean inheritOwner(Path file) throws IOException {
+    Map<String, Object> directory = Files.readAttributes(parent(file), "unix:uid,gid,mode");
+    Object owner = Objects.requireNonNull(directory.get("uid"));
+    if (owner.equals(ROOT_UID)
+        || ((int) Objects.requireNonNull(directory.get("mode")) & OTHERS_WRITE) != 0
         || owner.equals(Files.getAttribute(file, "unix:uid", NOFOLLOW_LINKS))) {
       return true;
     }
     try {
       Files.setAttribute(file, "unix:uid", owner, NOFOLLOW_LINKS);
-      Files.setAttribute(file, "unix:gid", folder.get("gid"), NOFOLLOW_LINKS);
+      Files.setAttribute(file, "unix:gid", directory.get("gid"), NOFOLLOW_LINKS);
       return true;
     } catch (FileSystemException _) {
       return owner.equals(Files.getAttribute(file, "unix:uid", NOFOLLOW_LINKS));
@@ -92,10 +93,11 @@ public final class PrivateFiles {
    * Restricts a directory to its owner, in case an earlier release or a copy left it accessible to
    * others.
    */
-  public static void restrict(Path folder) throws IOException {
+  public static void restrict(Path directory) throws IOException {
     try {
-      if (!Files.isSymbolicLink(folder) && !Files.getPosixFilePermissions(folder).equals(FOLDER)) {
-        Files.setPosixFilePermissions(folder, FOLDER);
+      if (!Files.isSymbolicLink(directory)
+          && !Files.getPosixFilePermissions(directory).equals(DIRECTORY_PERMISSIONS)) {
+        Files.setPosixFilePermissions(directory, DIRECTORY_PERMISSIONS);
       }
     } catch (FileSystemException _) {
       // Some network file systems have no permission bits, and only a directory's owner may change
@@ -104,8 +106,8 @@ public final class PrivateFiles {
   }
 
   /** Makes the directory's entries durable. */
-  public static void sync(Path folder) throws IOException {
-    try (FileChannel channel = FileChannel.open(folder)) {
+  public static void sync(Path directory) throws IOException {
+    try (FileChannel channel = FileChannel.open(directory)) {
       channel.force(true);
     }
   }

@@ -19,12 +19,12 @@ public interface Target extends AutoCloseable {
    * @param archiveClass the object's storage class if it is in cold storage, otherwise empty
    * @param thawed whether the object has been restored from cold storage for a limited time
    */
-  record Listed(String name, long size, String archiveClass, boolean thawed) {
-    public Listed(String name, long size) {
+  record ObjectInfo(String name, long size, String archiveClass, boolean thawed) {
+    public ObjectInfo(String name, long size) {
       this(name, size, "", false);
     }
 
-    public Listed(String name, long size, String archiveClass) {
+    public ObjectInfo(String name, long size, String archiveClass) {
       this(name, size, archiveClass, false);
     }
 
@@ -48,14 +48,14 @@ public interface Target extends AutoCloseable {
   /**
    * Lists all objects under a prefix, at any depth, sorted by name.
    *
-   * @param folder a prefix that ends with {@code /}, or an empty string for the whole target
+   * @param prefix a prefix that ends with {@code /}, or an empty string for the whole target
    */
-  List<Listed> list(String folder) throws IOException;
+  List<ObjectInfo> list(String prefix) throws IOException;
 
   /** Returns the names of the top-level directories that may contain objects. */
-  default List<String> folders() throws IOException {
+  default List<String> directories() throws IOException {
     return list("").stream()
-        .map(Listed::name)
+        .map(ObjectInfo::name)
         .filter(name -> name.contains("/"))
         .map(name -> name.substring(0, name.indexOf('/')))
         .distinct()
@@ -69,7 +69,7 @@ public interface Target extends AutoCloseable {
   String location();
 
   /** Returns the directory with symbolic links resolved, or the URL together with its endpoint. */
-  default String place() {
+  default String canonicalLocation() {
     return location();
   }
 

@@ -10,9 +10,9 @@ import org.jspecify.annotations.Nullable;
 public final class TargetException extends IOException {
   public enum Kind {
     /** A server error, throttling, a connection reset or a timeout. A retry may succeed. */
-    PASSING,
+    TRANSIENT,
     /** The server has never responded, so its address is most likely wrong. */
-    UNREACHED,
+    NEVER_REACHED,
     /** The target does not let this object be replaced or deleted. */
     PROTECTED,
     /** The object is in a cold storage class and cannot be read immediately. */

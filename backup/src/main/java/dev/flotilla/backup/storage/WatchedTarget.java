@@ -17,22 +17,22 @@ import java.util.TreeSet;
  * after each write. The loss of individual objects is not detected.
  */
 public final class WatchedTarget implements Target {
-  private static final int MAX_WITNESSES = 4;
-  private static final int MAX_DOUBTFUL = 64;
+  private static final int MAX_SENTINELS = 4;
+  private static final int MAX_UNCONFIRMED = 64;
 
   private final Target target;
 
   /** The objects that are known to have been in the original target, newest last. */
-  private final SequencedSet<String> witnesses = new LinkedHashSet<>();
+  private final SequencedSet<String> sentinels = new LinkedHashSet<>();
 
   /**
    * The objects that cannot serve as sentinels, because they may have been written to the empty
    * location.
    */
-  private final SequencedSet<String> doubtful = new LinkedHashSet<>();
+  private final SequencedSet<String> unconfirmed = new LinkedHashSet<>();
 
   /** The top-level directories that have contained a sentinel. */
-  private final SortedSet<String> folders = new TreeSet<>();
+  private final SortedSet<String> sentinelDirectories = new TreeSet<>();
 
   public WatchedTarget(Target target) {
     this.target = target;
@@ -40,18 +40,18 @@ public final class WatchedTarget implements Target {
 
   @Override
   public void put(String name, byte[] content) throws IOException {
-    requireObjects();
-    doubt(name);
+    requireNotEmptied();
+    markUnconfirmed(name);
     target.put(name, content);
-    requireObjects();
-    confirm(name);
+    requireNotEmptied();
+    addSentinel(name);
   }
 
   @Override
   public Optional<byte[]> get(String name) throws IOException {
     Optional<byte[]> content = target.get(name);
     if (content.isEmpty()) {
-      requireObjects();
+      requireNotEmptied();
     }
     return content;
   }
@@ -62,79 +62,80 @@ public final class WatchedTarget implements Target {
   }
 
   @Override
-  public List<Listed> list(String folder) throws IOException {
-    List<Listed> objects = target.list(folder);
-    requireObjects();
-    if (witness().isEmpty()) {
-      lastCertain(objects).ifPresent(this::confirm);
+  public List<ObjectInfo> list(String prefix) throws IOException {
+    List<ObjectInfo> objects = target.list(prefix);
+    requireNotEmptied();
+    if (newestSentinel().isEmpty()) {
+      pickSentinel(objects).ifPresent(this::addSentinel);
     }
     return objects;
   }
 
   @Override
-  public List<String> folders() throws IOException {
-    List<String> names = target.folders();
-    requireObjects();
+  public List<String> directories() throws IOException {
+    List<String> names = target.directories();
+    requireNotEmptied();
     return names;
   }
 
   @Override
   public void delete(String name) throws IOException {
-    forget(name);
+    removeSentinel(name);
     target.delete(name);
   }
 
-  private void requireObjects() throws IOException {
-    Optional<String> witness = witness();
-    if (witness.isEmpty() || target.has(witness.get())) {
+  private void requireNotEmptied() throws IOException {
+    Optional<String> sentinel = newestSentinel();
+    if (sentinel.isEmpty() || target.has(sentinel.get())) {
       return;
     }
-    for (String folder : knownFolders()) {
-      Optional<String> other = lastCertain(target.list(folder));
+    for (String prefix : knownDirectories()) {
+      Optional<String> other = pickSentinel(target.list(prefix));
       if (other.isPresent()) {
-        forget(witness.get());
-        confirm(other.get());
+        removeSentinel(sentinel.get());
+        addSentinel(other.get());
         return;
       }
     }
-    if (isWitness(witness.get())) { // Otherwise this writer has deleted the sentinel concurrently.
+    if (isSentinel(
+        sentinel.get())) { // Otherwise this writer has deleted the sentinel concurrently.
       throw new IOException(
           "its objects have vanished, as after an unmount. Put them back, or stop the command"
               + " and begin anew with `flotilla backup create`");
     }
   }
 
-  private synchronized Optional<String> witness() {
-    return witnesses.reversed().stream().filter(name -> !doubtful.contains(name)).findFirst();
+  private synchronized Optional<String> newestSentinel() {
+    return sentinels.reversed().stream().filter(name -> !unconfirmed.contains(name)).findFirst();
   }
 
-  private synchronized boolean isWitness(String name) {
-    return witnesses.contains(name);
+  private synchronized boolean isSentinel(String name) {
+    return sentinels.contains(name);
   }
 
-  private synchronized List<String> knownFolders() {
-    return List.copyOf(folders);
+  private synchronized List<String> knownDirectories() {
+    return List.copyOf(sentinelDirectories);
   }
 
-  private synchronized Optional<String> lastCertain(List<Listed> objects) {
+  private synchronized Optional<String> pickSentinel(List<ObjectInfo> objects) {
     return objects.reversed().stream()
-        .map(Listed::name)
-        .filter(name -> !doubtful.contains(name) && !name.endsWith(FolderTarget.UNFINISHED))
+        .map(ObjectInfo::name)
+        .filter(name -> !unconfirmed.contains(name) && !name.endsWith(DirectoryTarget.TEMP_SUFFIX))
         .findFirst();
   }
 
-  private synchronized void forget(String name) {
-    witnesses.remove(name);
+  private synchronized void removeSentinel(String name) {
+    sentinels.remove(name);
   }
 
-  private synchronized void doubt(String name) {
-    addLast(doubtful, name, MAX_DOUBTFUL);
+  private synchronized void markUnconfirmed(String name) {
+    addLast(unconfirmed, name, MAX_UNCONFIRMED);
   }
 
-  private synchronized void confirm(String name) {
-    doubtful.remove(name);
-    addLast(witnesses, name, MAX_WITNESSES);
-    folders.add(name.substring(0, name.indexOf('/') + 1));
+  private synchronized void addSentinel(String name) {
+    unconfirmed.remove(name);
+    addLast(sentinels, name, MAX_SENTINELS);
+    sentinelDirectories.add(name.substring(0, name.indexOf('/') + 1));
   }
 
   private static void addLast(SequencedSet<String> names, String name, int limit) {
@@ -150,8 +151,8 @@ public final class WatchedTarget implements Target {
   }
 
   @Override
-  public String place() {
-    return target.place();
+  public String canonicalLocation() {
+    return target.canonicalLocation();
   }
 
   @Override

@@ -1,7 +1,7 @@
 package dev.flotilla.backup.verify;
 
 import dev.flotilla.backup.archive.Archive;
-import dev.flotilla.backup.archive.Detour;
+import dev.flotilla.backup.archive.DamageFallback;
 import dev.flotilla.backup.archive.Generation;
 import dev.flotilla.backup.archive.ManifestObjects;
 import dev.flotilla.backup.archive.RestorePoint;
@@ -71,30 +71,32 @@ public final class ArchiveVerifier {
   /**
    * Verifies the given generations.
    *
-   * @param deep an additional check, or null to check only the objects and the log's continuity
+   * @param deepCheck an additional check, or null to check only the objects and the log's
+   *     continuity
    */
   public static Findings verify(
       Archive archive,
       List<Generation> generations,
-      @Nullable PointCheck deep,
+      @Nullable PointCheck deepCheck,
       ProgressMeter progress)
       throws IOException {
     try {
-      return new ArchiveVerifier(archive, progress).run(generations, deep);
+      return new ArchiveVerifier(archive, progress).run(generations, deepCheck);
     } finally {
       progress.end();
     }
   }
 
-  private Findings run(List<Generation> generations, @Nullable PointCheck deep) throws IOException {
+  private Findings run(List<Generation> generations, @Nullable PointCheck deepCheck)
+      throws IOException {
     long bytes = 0;
     List<RestorePoint> intact = new ArrayList<>();
     for (Generation generation : generations) {
       bytes += check(generation, intact);
     }
-    if (deep != null) {
+    if (deepCheck != null) {
       for (RestorePoint point : intact) {
-        for (String problem : deep.check(point)) {
+        for (String problem : deepCheck.check(point)) {
           String text = "backup " + point.backup().getId() + ": " + problem;
           problems.add(text);
           damage.put(
@@ -113,9 +115,9 @@ public final class ArchiveVerifier {
   }
 
   private Generation withDamage(Generation generation) {
-    Map<String, ArchiveException> own = new HashMap<>(damage);
-    own.keySet().removeIf(object -> !object.startsWith(generation.name()));
-    return generation.withDamage(own);
+    Map<String, ArchiveException> generationDamage = new HashMap<>(damage);
+    generationDamage.keySet().removeIf(object -> !object.startsWith(generation.name()));
+    return generation.withDamage(generationDamage);
   }
 
   private static String manifestOf(RestorePoint point) {
@@ -123,7 +125,7 @@ public final class ArchiveVerifier {
   }
 
   private long check(Generation generation, List<RestorePoint> intact) throws IOException {
-    generation.allProblems().forEach(this::note);
+    generation.allProblems().forEach(this::recordProblem);
     SortedSet<String> unreadable = generation.backupIds();
     generation.backups().forEach(backup -> unreadable.remove(backup.getId()));
     affected.addAll(unreadable);
@@ -146,7 +148,7 @@ public final class ArchiveVerifier {
       boolean filesIntact =
           ManifestObjects.fileParts(point.backup()).stream()
               .noneMatch(part -> damaged.contains(part.getName()));
-      boolean logIntact = followLog(generation, point);
+      boolean logIntact = verifyLog(generation, point);
       if (filesIntact && logIntact) {
         intact.add(point);
       } else {
@@ -176,25 +178,25 @@ public final class ArchiveVerifier {
       try {
         return archive.endOf(generation, backup, log);
       } catch (ArchiveException e) {
-        noteOrThrow(e, !log.isEmpty());
+        recordOrThrow(e, !log.isEmpty());
         affected.add(backup.getId());
-        damage.put(log.removeLast().name().object(), e);
+        damage.put(log.removeLast().name().objectName(), e);
       }
     }
   }
 
-  private boolean followLog(Generation generation, RestorePoint point) throws IOException {
+  private boolean verifyLog(Generation generation, RestorePoint point) throws IOException {
     try {
       archive.readLog(point, point.groups(), progress, _ -> {});
       // A group that was removed later is still needed to restore to the time of the backup itself.
       if (!point.groups().containsAll(point.backup().getGroupsList())) {
-        RestorePoint own = archive.endOf(generation, point.backup(), List.of());
-        archive.readLog(own, own.groups(), ProgressMeter.silent(), _ -> {});
+        RestorePoint backupPoint = archive.endOf(generation, point.backup(), List.of());
+        archive.readLog(backupPoint, backupPoint.groups(), ProgressMeter.silent(), _ -> {});
       }
       return true;
     } catch (ArchiveException e) {
-      noteOrThrow(e, true);
-      damage.put(Detour.objectAtFault(point, e).orElse(manifestOf(point)), e);
+      recordOrThrow(e, true);
+      damage.put(DamageFallback.objectAtFault(point, e).orElse(manifestOf(point)), e);
     }
     readObjects(
         generation,
@@ -203,10 +205,10 @@ public final class ArchiveVerifier {
             .toList());
     for (StoredSegment segment : point.segments()) {
       try {
-        var _ = archive.store().get(segment.name().object());
+        var _ = archive.store().get(segment.name().objectName());
       } catch (ArchiveException e) {
-        noteOrThrow(e, true);
-        damage.put(segment.name().object(), e);
+        recordOrThrow(e, true);
+        damage.put(segment.name().objectName(), e);
       }
     }
     return false;
@@ -230,7 +232,7 @@ public final class ArchiveVerifier {
             },
             (object, problem) -> {
               if (problem.isPresent()) {
-                noteOrThrow(problem.get(), true);
+                recordOrThrow(problem.get(), true);
                 damaged.add(object.getName());
                 damage.put(
                     ObjectNames.objects(generation.name()) + object.getName(), problem.get());
@@ -240,14 +242,15 @@ public final class ArchiveVerifier {
     return damaged;
   }
 
-  private void noteOrThrow(ArchiveException problem, boolean canGoOn) throws ArchiveException {
-    if (!canGoOn || !problem.concernsOneObject()) {
+  private void recordOrThrow(ArchiveException problem, boolean canContinue)
+      throws ArchiveException {
+    if (!canContinue || !problem.concernsOneObject()) {
       throw problem;
     }
-    note(problem);
+    recordProblem(problem);
   }
 
-  private void note(ArchiveException problem) {
+  private void recordProblem(ArchiveException problem) {
     problems.add(String.valueOf(problem.getMessage()));
   }
 }

@@ -44,21 +44,21 @@ public final class BackupJob {
 
   public static final int PAGE_BYTES = 1 << 20;
 
-  private static final int ATTEMPTS = 3;
+  private static final int MAX_ATTEMPTS = 3;
   private static final int MAX_CUTS = 10;
   private static final int MAX_EMPTY_PAGES = 100;
 
   /** Coordinates a backup with continuous log archiving, if that is running. */
   public interface LogArchive {
     /**
-     * Makes the nodes retain their logs until {@link #release}. Called before the checkpoints are
-     * taken.
+     * Makes the nodes retain their logs until {@link #releaseLogs}. Called before the checkpoints
+     * are taken.
      */
-    void hold() throws IOException;
+    void retainLogs() throws IOException;
 
     Cut cut() throws SourceException;
 
-    void release() throws IOException;
+    void releaseLogs() throws IOException;
 
     /**
      * Records in the manifest which chain of archived log segments continues this backup, if any.
@@ -66,7 +66,7 @@ public final class BackupJob {
     void attach(BackupManifest.Builder manifest);
 
     /** Called when the backup is complete. */
-    void completed(BackupManifest manifest) throws IOException;
+    void onCompleted(BackupManifest manifest) throws IOException;
   }
 
   /**
@@ -78,7 +78,7 @@ public final class BackupJob {
   public record Result(BackupManifest manifest, long bytes, long sentBytes) {}
 
   private final WriterSession session;
-  private final LogArchive log;
+  private final LogArchive logArchive;
   private final ProgressMeter progress;
   private final boolean readBack;
 
@@ -91,9 +91,9 @@ public final class BackupJob {
    * @param readBack whether already stored objects are verified before the backup reuses them
    */
   public BackupJob(
-      WriterSession session, LogArchive log, ProgressMeter progress, boolean readBack) {
+      WriterSession session, LogArchive logArchive, ProgressMeter progress, boolean readBack) {
     this.session = session;
-    this.log = log;
+    this.logArchive = logArchive;
     this.progress = progress;
     this.readBack = readBack;
   }
@@ -114,13 +114,13 @@ public final class BackupJob {
       try {
         return attempt();
       } catch (SourceException e) {
-        boolean passing =
+        boolean isTransient =
             switch (e.reason()) {
               case CHECKPOINT_LOST, COMPACTED, NO_SUCH_GROUP -> true;
               case UNAVAILABLE -> copying;
               case REFUSED, LEASE_TAKEN, LEASE_LOST -> false;
             };
-        if (!passing || attempt == ATTEMPTS) {
+        if (!isTransient || attempt == MAX_ATTEMPTS) {
           throw e;
         }
       } finally {
@@ -131,16 +131,16 @@ public final class BackupJob {
 
   private Result attempt() throws IOException {
     copying = false;
-    Generation found = session.read();
-    session.completeInventory(found);
-    ObjectUpload upload = new ObjectUpload(session, found, readBack);
-    StartMarkers markers = new StartMarkers(session, found);
+    Generation generation = session.read();
+    session.completeInventory(generation);
+    ObjectUpload upload = new ObjectUpload(session, generation, readBack);
+    StartMarkers markers = new StartMarkers(session, generation);
     SortedMap<Integer, SourceCheckpoint> checkpoints =
         Collections.synchronizedSortedMap(new TreeMap<>());
     try {
       BackupManifest.Builder manifest;
       try {
-        manifest = capture(found, checkpoints, upload);
+        manifest = capture(generation, checkpoints, upload);
         markers.start(manifest.getId());
         copying = true;
         copyFiles(manifest, checkpoints, upload);
@@ -164,24 +164,24 @@ public final class BackupJob {
   private Result commit(BackupManifest manifest, ObjectUpload upload) throws IOException {
     String name = ObjectNames.backups(session.generation()) + manifest.getId();
     long sent = upload.sentBytes() + session.put(name, manifest.toByteArray());
-    session.enterBackup(manifest);
-    log.completed(manifest);
+    session.recordBackup(manifest);
+    logArchive.onCompleted(manifest);
     return new Result(manifest, ManifestObjects.bytes(manifest), sent);
   }
 
   private BackupManifest.Builder capture(
-      Generation found, Map<Integer, SourceCheckpoint> checkpoints, ObjectUpload upload)
+      Generation generation, Map<Integer, SourceCheckpoint> checkpoints, ObjectUpload upload)
       throws IOException {
     progress.begin("taking checkpoints", 0);
-    log.hold();
-    Cut cut = checkpointsAndCut(found, checkpoints);
-    ArchivedCut archived = session.archived(cut);
+    logArchive.retainLogs();
+    Cut cut = checkpointsAndCut(generation, checkpoints);
+    ArchivedCut archived = session.toArchivedCut(cut);
     BackupManifest.Builder manifest =
         BackupManifest.newBuilder()
-            .setId(freeId(found, cut.getLabelMillis()))
+            .setId(unusedId(generation, cut.getLabelMillis()))
             .setCluster(session.cluster())
             .setLevel(session.refreshLevel())
-            .setDescent(session.descent())
+            .setDescent(session.ancestry())
             .setCut(archived);
     progress.begin("copying the log", 0);
     for (CutGroup group : cut.getGroupsList()) {
@@ -198,8 +198,8 @@ public final class BackupJob {
           .setStateHash(checkpoint.getStateHash())
           .addAllLog(copyLog(group, checkpoint.getIndex(), upload));
     }
-    log.attach(manifest);
-    log.release();
+    logArchive.attach(manifest);
+    logArchive.releaseLogs();
     return manifest;
   }
 
@@ -207,25 +207,26 @@ public final class BackupJob {
    * Checkpoints every group, and returns a cut taken afterwards. An initial cut identifies the
    * groups, and fails early if a group has no leader.
    */
-  private Cut checkpointsAndCut(Generation found, Map<Integer, SourceCheckpoint> checkpoints)
+  private Cut checkpointsAndCut(Generation generation, Map<Integer, SourceCheckpoint> checkpoints)
       throws IOException {
     for (int cuts = 0; cuts < MAX_CUTS; cuts++) {
-      Cut cut = log.cut();
-      List<Integer> lacking =
+      Cut cut = logArchive.cut();
+      List<Integer> withoutCheckpoint =
           cut.getGroupsList().stream()
               .map(CutGroup::getGroup)
               .filter(group -> !checkpoints.containsKey(group))
               .toList();
-      if (lacking.isEmpty()) {
+      if (withoutCheckpoint.isEmpty()) {
         return cut;
       }
       session
           .archive()
           .work()
           .forEach(
-              lacking,
+              withoutCheckpoint,
               group -> {
-                checkpoints.put(group, session.source().checkpoint(group, lastNode(found, group)));
+                checkpoints.put(
+                    group, session.source().checkpoint(group, lastNode(generation, group)));
                 return group;
               },
               (_, _) -> {});
@@ -238,8 +239,8 @@ public final class BackupJob {
    * Returns the node that supplied the group's previous checkpoint, whose files may be reusable, or
    * 0 if there is none.
    */
-  private static int lastNode(Generation found, int group) {
-    return found.backups().reversed().stream()
+  private static int lastNode(Generation generation, int group) {
+    return generation.backups().reversed().stream()
         .flatMap(backup -> backup.getGroupsList().stream())
         .filter(earlier -> earlier.getGroup() == group)
         .mapToInt(GroupBackup::getNode)
@@ -251,9 +252,9 @@ public final class BackupJob {
    * Returns an unused backup id. Two cuts may have the same timestamp, because the cluster's clock
    * stalls after a node's clock was ahead.
    */
-  private static String freeId(Generation found, long labelMillis) {
-    Set<String> taken = found.backupIds();
-    long millis = labelMillis;
+  private static String unusedId(Generation generation, long cutMillis) {
+    Set<String> taken = generation.backupIds();
+    long millis = cutMillis;
     while (taken.contains(ObjectNames.backupId(millis))) {
       millis++;
     }
@@ -296,20 +297,20 @@ public final class BackupJob {
       ObjectUpload upload)
       throws IOException {
     record Item(
-        int turn,
+        int partIndex,
         GroupBackup.Builder group,
         SourceCheckpoint checkpoint,
         SourceCheckpoint.Part part) {}
     List<Item> items = new ArrayList<>();
     for (GroupBackup.Builder group : manifest.getGroupsBuilderList()) {
       SourceCheckpoint checkpoint = Objects.requireNonNull(checkpoints.get(group.getGroup()));
-      int turn = 0;
+      int partIndex = 0;
       for (SourceCheckpoint.Part part : checkpoint.parts(OBJECT_BYTES)) {
-        items.add(new Item(turn++, group, checkpoint, part));
+        items.add(new Item(partIndex++, group, checkpoint, part));
       }
     }
     // Interleave the groups, because a connection to one distant node has limited throughput.
-    items.sort(Comparator.comparingInt(Item::turn));
+    items.sort(Comparator.comparingInt(Item::partIndex));
     progress.begin(
         "copying checkpoints", items.stream().mapToLong(item -> item.part().length()).sum());
     session

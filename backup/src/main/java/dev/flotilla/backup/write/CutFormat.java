@@ -12,7 +12,7 @@ import dev.flotilla.proto.source.v1.CutGroup;
 public final class CutFormat {
   private CutFormat() {}
 
-  public static ArchivedCut archived(Cut cut) {
+  public static ArchivedCut toArchivedCut(Cut cut) {
     ArchivedCut.Builder archived =
         ArchivedCut.newBuilder()
             .setMillis(cut.getLabelMillis())

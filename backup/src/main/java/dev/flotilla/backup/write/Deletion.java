@@ -32,18 +32,18 @@ final class Deletion {
   private static final int MAX_REFUSALS = 20;
 
   private final WriterSession session;
-  private final Generation found;
+  private final Generation generation;
   private final ProgressMeter progress;
-  private final List<Target.Listed> deleted = new ArrayList<>();
+  private final List<Target.ObjectInfo> deleted = new ArrayList<>();
   private final List<ArchiveException> failures = new ArrayList<>();
 
-  Deletion(WriterSession session, Generation found, ProgressMeter progress) {
+  Deletion(WriterSession session, Generation generation, ProgressMeter progress) {
     this.session = session;
-    this.found = found;
+    this.generation = generation;
     this.progress = progress;
   }
 
-  List<Target.Listed> deleted() {
+  List<Target.ObjectInfo> deleted() {
     return deleted;
   }
 
@@ -53,34 +53,34 @@ final class Deletion {
 
   /** Deletes backup manifests, and returns the ids of the backups that were deleted. */
   SortedSet<String> deleteManifests(SortedSet<String> ids) throws IOException {
-    SortedSet<String> gone = new TreeSet<>();
+    SortedSet<String> deletedIds = new TreeSet<>();
     for (String id : ids) {
-      delete(ObjectNames.backups(found.name()) + id)
-          .ifPresentOrElse(failures::add, () -> gone.add(id));
+      delete(ObjectNames.backups(generation.name()) + id)
+          .ifPresentOrElse(failures::add, () -> deletedIds.add(id));
     }
-    return gone;
+    return deletedIds;
   }
 
   void deleteObjects(RetentionPlan plan) throws IOException {
-    Map<String, Target.Listed> left = new LinkedHashMap<>();
-    plan.objects().forEach(object -> left.put(object.name(), object));
-    List<Map<StoredSegment, List<Target.Listed>>> merges = new ArrayList<>();
-    found.chains().values().forEach(chain -> merges.add(takeOriginals(chain, left)));
-    Map<String, List<Target.Listed>> folders = new LinkedHashMap<>();
-    left.forEach((name, object) ->
-        folders
+    Map<String, Target.ObjectInfo> remaining = new LinkedHashMap<>();
+    plan.objects().forEach(object -> remaining.put(object.name(), object));
+    List<Map<StoredSegment, List<Target.ObjectInfo>>> merges = new ArrayList<>();
+    generation.chains().values().forEach(chain -> merges.add(extractOriginals(chain, remaining)));
+    Map<String, List<Target.ObjectInfo>> byDirectory = new LinkedHashMap<>();
+    remaining.forEach((name, object) ->
+        byDirectory
             .computeIfAbsent(name.substring(0, name.lastIndexOf('/')), _ -> new ArrayList<>())
             .add(object));
     progress.begin("deleting", plan.bytes());
     try {
-      for (List<Target.Listed> folder : folders.values()) {
-        var _ = deleteAll(folder);
+      for (List<Target.ObjectInfo> directory : byDirectory.values()) {
+        var _ = deleteAll(directory);
       }
-      for (Map<StoredSegment, List<Target.Listed>> chain : merges) {
+      for (Map<StoredSegment, List<Target.ObjectInfo>> chain : merges) {
         for (var merge : chain.entrySet()) {
           // Object locks expire in order of age, so after one rejection the later segments are
           // locked too.
-          if (isIntact(merge.getKey()) && !deleteAll(merge.getValue())) {
+          if (verifyMerged(merge.getKey()) && !deleteAll(merge.getValue())) {
             break;
           }
         }
@@ -94,16 +94,16 @@ final class Deletion {
    * Removes from {@code objects} the log segments that a retained merged segment replaces, and
    * returns them grouped by that merged segment.
    */
-  private static Map<StoredSegment, List<Target.Listed>> takeOriginals(
-      LogChainListing chain, Map<String, Target.Listed> objects) {
+  private static Map<StoredSegment, List<Target.ObjectInfo>> extractOriginals(
+      LogChainListing chain, Map<String, Target.ObjectInfo> objects) {
     NavigableMap<Long, StoredSegment> byFirst = new TreeMap<>();
     chain.segments().forEach(segment -> byFirst.put(segment.name().first(), segment));
-    Map<StoredSegment, List<Target.Listed>> originals = new LinkedHashMap<>();
+    Map<StoredSegment, List<Target.ObjectInfo>> originals = new LinkedHashMap<>();
     for (StoredSegment original : chain.replaced()) {
       StoredSegment merged =
           Objects.requireNonNull(byFirst.floorEntry(original.name().first())).getValue();
-      String name = original.name().object();
-      if (objects.containsKey(name) && !objects.containsKey(merged.name().object())) {
+      String name = original.name().objectName();
+      if (objects.containsKey(name) && !objects.containsKey(merged.name().objectName())) {
         originals.computeIfAbsent(merged, _ -> new ArrayList<>()).add(objects.remove(name));
       }
     }
@@ -114,27 +114,28 @@ final class Deletion {
    * Returns whether a merged segment, which is about to become the only copy, is intact. A damaged
    * one is deleted instead of its originals, if those are complete.
    */
-  private boolean isIntact(StoredSegment merged) throws IOException {
+  private boolean verifyMerged(StoredSegment merged) throws IOException {
     try {
-      var _ = session.archive().store().get(merged.name().object());
+      var _ = session.archive().store().get(merged.name().objectName());
       return true;
     } catch (ArchiveException e) {
       if (!e.concernsOneObject()) {
         throw e;
       }
       failures.add(e);
-      LogChainListing originals = LogChainListing.of(found.chain(merged.name().chain()).replaced());
+      LogChainListing originals =
+          LogChainListing.of(generation.chain(merged.name().chain()).replaced());
       if (e.reason() == ArchiveException.Reason.DAMAGED
           && originals.firstAbsent(merged.name().first()) > merged.name().last()) {
-        delete(merged.name().object()).ifPresent(failures::add);
+        delete(merged.name().objectName()).ifPresent(failures::add);
       }
       return false;
     }
   }
 
   /** Deletes the objects, and returns whether all deletions succeeded. */
-  private boolean deleteAll(List<Target.Listed> objects) throws IOException {
-    record Attempt(boolean made, Optional<ArchiveException> refusal) {}
+  private boolean deleteAll(List<Target.ObjectInfo> objects) throws IOException {
+    record Attempt(boolean attempted, Optional<ArchiveException> refusal) {}
     int before = failures.size();
     AtomicInteger refusals = new AtomicInteger();
     session
@@ -150,7 +151,7 @@ final class Deletion {
               if (attempt.refusal().isPresent()) {
                 refusals.incrementAndGet();
                 failures.add(attempt.refusal().get());
-              } else if (attempt.made()) {
+              } else if (attempt.attempted()) {
                 refusals.set(0);
                 deleted.add(object);
               }

@@ -1,7 +1,7 @@
 package dev.flotilla.backup.write;
 
 import dev.flotilla.backup.archive.Generation;
-import dev.flotilla.backup.archive.ReadBack;
+import dev.flotilla.backup.archive.IntegrityChecker;
 import dev.flotilla.proto.archive.v1.BackupManifest;
 import java.io.IOException;
 import java.util.HashSet;
@@ -17,26 +17,27 @@ import java.util.TreeSet;
  * restorable times within that period, and that has been read and verified.
  */
 final class Expiry {
-  private final Generation found;
+  private final Generation generation;
   private final RetentionClock ages;
-  private final long keepMillis;
-  private final ReadBack readBack;
-  private final Set<String> proven = new HashSet<>();
+  private final long retentionMillis;
+  private final IntegrityChecker integrity;
+  private final Set<String> verified = new HashSet<>();
   private final SortedSet<String> expired = new TreeSet<>();
-  private final SortedSet<String> spared = new TreeSet<>();
+  private final SortedSet<String> keptAsFallback = new TreeSet<>();
 
-  private Expiry(RetentionClock ages, long keepMillis, ReadBack readBack) {
-    this.found = readBack.found();
+  private Expiry(RetentionClock ages, long retentionMillis, IntegrityChecker integrity) {
+    this.generation = integrity.generation();
     this.ages = ages;
-    this.keepMillis = keepMillis;
-    this.readBack = readBack;
+    this.retentionMillis = retentionMillis;
+    this.integrity = integrity;
   }
 
-  static Expiry decide(RetentionClock ages, long keepMillis, ReadBack readBack) throws IOException {
-    Expiry expiry = new Expiry(ages, keepMillis, readBack);
-    for (String id : expiry.found.backupIds().reversed()) {
+  static Expiry decide(RetentionClock ages, long retentionMillis, IntegrityChecker integrity)
+      throws IOException {
+    Expiry expiry = new Expiry(ages, retentionMillis, integrity);
+    for (String id : expiry.generation.backupIds().reversed()) {
       if (expiry.isOld(id)) {
-        expiry.judge(id);
+        expiry.evaluate(id);
       }
     }
     return expiry;
@@ -47,34 +48,35 @@ final class Expiry {
   }
 
   /** Returns the old backups that are kept only because none of their successors is intact. */
-  SortedSet<String> spared() {
-    return spared;
+  SortedSet<String> keptAsFallback() {
+    return keptAsFallback;
   }
 
   private boolean isOld(String id) {
-    return ages.age(id) > keepMillis;
+    return ages.age(id) > retentionMillis;
   }
 
-  private void judge(String id) throws IOException {
+  private void evaluate(String id) throws IOException {
     Optional<BackupManifest> old =
-        found.backups().stream().filter(backup -> backup.getId().equals(id)).findFirst();
-    long reach = old.map(backup -> found.ranges(backup).getLast().toMillis()).orElse(0L);
-    boolean reachesPeriod = old.isPresent() && reachesPeriod(old.get(), reach);
+        generation.backups().stream().filter(backup -> backup.getId().equals(id)).findFirst();
+    long logEndMillis =
+        old.map(backup -> generation.ranges(backup).getLast().toMillis()).orElse(0L);
+    boolean overlapsRetention = old.isPresent() && overlapsRetention(old.get(), logEndMillis);
     List<BackupManifest> successors =
-        found.backups().reversed().stream()
+        generation.backups().reversed().stream()
             .filter(it -> !expired.contains(it.getId()) && ages.isLater(it.getId(), id))
-            .filter(it -> !reachesPeriod || isOld(it.getId()))
+            .filter(it -> !overlapsRetention || isOld(it.getId()))
             // A standalone backup has no archived log, so it cannot replace a backup whose log
             // extends past it.
             .filter(it ->
                 !it.getChain().isEmpty()
-                    || reach <= it.getCut().getMillis()
-                    || ages.isFuture(reach))
+                    || logEndMillis <= it.getCut().getMillis()
+                    || ages.isFuture(logEndMillis))
             .toList();
-    if (hasWhole(successors)) {
+    if (anyIntact(successors)) {
       expired.add(id);
     } else if (!successors.isEmpty()) {
-      spared.add(id);
+      keptAsFallback.add(id);
     }
   }
 
@@ -82,19 +84,19 @@ final class Expiry {
    * Returns whether a backup's log may extend into the retention period. A log with a missing
    * segment is assumed to, because the segment may only be missing from the listing.
    */
-  private boolean reachesPeriod(BackupManifest backup, long reach) {
-    long logMillis = reach - backup.getCut().getMillis();
-    return ages.age(backup.getId()) - logMillis <= keepMillis
-        || found.missingAfter(backup).isPresent();
+  private boolean overlapsRetention(BackupManifest backup, long logEndMillis) {
+    long logMillis = logEndMillis - backup.getCut().getMillis();
+    return ages.age(backup.getId()) - logMillis <= retentionMillis
+        || generation.missingAfter(backup).isPresent();
   }
 
-  private boolean hasWhole(List<BackupManifest> backups) throws IOException {
-    if (backups.stream().anyMatch(backup -> proven.contains(backup.getId()))) {
+  private boolean anyIntact(List<BackupManifest> backups) throws IOException {
+    if (backups.stream().anyMatch(backup -> verified.contains(backup.getId()))) {
       return true;
     }
     for (BackupManifest backup : backups) {
-      if (readBack.isWhole(backup)) {
-        proven.add(backup.getId());
+      if (integrity.verifyBackup(backup)) {
+        verified.add(backup.getId());
         return true;
       }
     }

@@ -29,9 +29,9 @@ final class InventoryWriter {
    * The minimum interval between deferred updates, such as the end of the log, because each update
    * of a numbered inventory creates an object.
    */
-  private static final Duration LOG_END_EVERY = Duration.ofMinutes(1);
+  private static final Duration DEFERRED_WRITE_INTERVAL = Duration.ofMinutes(1);
 
-  private static final Duration CHECK_EVERY = Duration.ofSeconds(1);
+  private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
 
   /**
    * The maximum number of old inventories deleted per write. A backlog builds up while the storage
@@ -40,7 +40,7 @@ final class InventoryWriter {
   private static final int MAX_DELETES = 100;
 
   private final ObjectStore store;
-  private final ObjectStore.Permit permit;
+  private final ObjectStore.LeaseCheck leaseCheck;
   private final Clock clock;
   private final String generation;
 
@@ -50,8 +50,8 @@ final class InventoryWriter {
   /** The inventory as last read from or written to the storage. */
   private Inventory stored;
 
-  private Inventory wanted;
-  private boolean isCertain;
+  private Inventory desired;
+  private boolean isStoredCurrent;
   private volatile boolean numbered;
   private boolean hasMarker;
   private boolean mayDelete = true;
@@ -62,26 +62,27 @@ final class InventoryWriter {
   /**
    * Creates a writer.
    *
-   * @param own the initial inventory: this writer's identity, plus the existing backups and logs
+   * @param initial the initial inventory: this writer's identity, plus the existing backups and
+   *     logs
    */
   InventoryWriter(
       ObjectStore store,
-      ObjectStore.Permit permit,
+      ObjectStore.LeaseCheck leaseCheck,
       Clock clock,
       String generation,
-      StoredInventory found,
-      Inventory own) {
+      StoredInventory existing,
+      Inventory initial) {
     this.store = store;
-    this.permit = permit;
+    this.leaseCheck = leaseCheck;
     this.clock = clock;
     this.generation = generation;
-    numbers = new ArrayDeque<>(found.numbers());
+    numbers = new ArrayDeque<>(existing.numbers());
     lastNumber = numbers.isEmpty() ? 0 : numbers.getLast();
-    stored = found.inventory();
-    wanted = own;
-    isCertain = found.problems().isEmpty();
-    numbered = found.isNumbered();
-    hasMarker = found.hasMarker();
+    stored = existing.inventory();
+    desired = initial;
+    isStoredCurrent = existing.problems().isEmpty();
+    numbered = existing.isNumbered();
+    hasMarker = existing.hasMarker();
     writtenNanos = clock.nanoTime();
     checkedNanos = writtenNanos;
   }
@@ -90,23 +91,23 @@ final class InventoryWriter {
    * Switches to numbered inventories, which overwrite no object and make release 0.3 reject the
    * generation. Never blocks.
    */
-  void useNumbers() {
+  void useNumberedFormat() {
     numbered = true;
   }
 
   /** Ensures that the inventory names this writer and not a later one. Called before each put. */
-  synchronized void claim() throws IOException {
-    if (stored.getWriterToken() != wanted.getWriterToken()
-        || stored.getWriterSinceMillis() != wanted.getWriterSinceMillis()) {
-      write(wanted);
+  synchronized void ensureOwnership() throws IOException {
+    if (stored.getWriterToken() != desired.getWriterToken()
+        || stored.getWriterSinceMillis() != desired.getWriterSinceMillis()) {
+      write(desired);
     } else {
       checkIfDue();
     }
   }
 
   synchronized void checkIfDue() throws IOException {
-    if (clock.nanoTime() - checkedNanos >= CHECK_EVERY.toNanos()) {
-      check();
+    if (clock.nanoTime() - checkedNanos >= CHECK_INTERVAL.toNanos()) {
+      checkForOtherWriter();
     }
   }
 
@@ -115,10 +116,10 @@ final class InventoryWriter {
    * discarded.
    */
   synchronized void change(Consumer<Inventory.Builder> change) throws IOException {
-    Inventory.Builder next = wanted.toBuilder();
+    Inventory.Builder next = desired.toBuilder();
     change.accept(next);
     Inventory changed = next.build();
-    if (!isCertain || !withoutWriter(changed).equals(withoutWriter(stored))) {
+    if (!isStoredCurrent || !withoutWriter(changed).equals(withoutWriter(stored))) {
       write(changed);
     }
   }
@@ -127,11 +128,11 @@ final class InventoryWriter {
    * Applies a change like {@link #change}, but may defer writing a numbered inventory by up to a
    * minute.
    */
-  synchronized void changeSoon(Consumer<Inventory.Builder> change) throws IOException {
-    Inventory.Builder next = wanted.toBuilder();
+  synchronized void changeDeferred(Consumer<Inventory.Builder> change) throws IOException {
+    Inventory.Builder next = desired.toBuilder();
     change.accept(next);
-    wanted = next.build();
-    if (!numbered || clock.nanoTime() - writtenNanos >= LOG_END_EVERY.toNanos()) {
+    desired = next.build();
+    if (!numbered || clock.nanoTime() - writtenNanos >= DEFERRED_WRITE_INTERVAL.toNanos()) {
       change(_ -> {});
     }
   }
@@ -141,23 +142,23 @@ final class InventoryWriter {
   }
 
   private void write(Inventory next) throws IOException {
-    check();
-    isCertain = false; // a failed write may still take effect
+    checkForOtherWriter();
+    isStoredCurrent = false; // a failed write may still take effect
     if (numbered) {
       writeNumbered(next);
     } else {
       replace(next);
     }
     stored = next;
-    wanted = next;
-    isCertain = true;
+    desired = next;
+    isStoredCurrent = true;
     writtenNanos = clock.nanoTime();
     deleteOlder();
   }
 
   private void replace(Inventory next) throws IOException {
     try {
-      var _ = store.put(ObjectNames.inventory(generation), next.toByteArray(), permit);
+      var _ = store.put(ObjectNames.inventory(generation), next.toByteArray(), leaseCheck);
     } catch (ArchiveException e) {
       if (e.reason() != Reason.PROTECTED) {
         throw e;
@@ -179,7 +180,7 @@ final class InventoryWriter {
     // Even a failed write consumes its number, because the next write may have different content.
     long number = ++lastNumber;
     try {
-      var _ = store.put(ObjectNames.inventory(generation, number), next.toByteArray(), permit);
+      var _ = store.put(ObjectNames.inventory(generation, number), next.toByteArray(), leaseCheck);
     } catch (ArchiveException e) {
       if (e.isFull()) {
         lastNumber--;
@@ -195,8 +196,8 @@ final class InventoryWriter {
       try {
         store.putMarker(
             ObjectNames.inventory(generation),
-            StoredInventory.marker(wanted.getCluster()).toByteArray(),
-            permit);
+            StoredInventory.marker(desired.getCluster()).toByteArray(),
+            leaseCheck);
       } catch (ArchiveException e) {
         // Without the marker, release 0.3 reads a stale inventory, but still refuses to restore
         // data in a newer format.
@@ -211,7 +212,7 @@ final class InventoryWriter {
   private void deleteOlder() throws SourceException {
     for (int count = 0; mayDelete && count < MAX_DELETES && numbers.size() > 1; count++) {
       try {
-        store.delete(ObjectNames.inventory(generation, numbers.getFirst()), permit);
+        store.delete(ObjectNames.inventory(generation, numbers.getFirst()), leaseCheck);
         numbers.removeFirst();
       } catch (ArchiveException e) {
         // Old inventories are harmless, and pruning reports storage that rejects deletions.
@@ -223,18 +224,18 @@ final class InventoryWriter {
 
   /** Deletes the inventory. Used when the storage is too full for an updated one. */
   synchronized void discard() throws IOException {
-    isCertain = false;
+    isStoredCurrent = false;
     if (numbers.isEmpty()) {
-      store.delete(ObjectNames.inventory(generation), permit);
+      store.delete(ObjectNames.inventory(generation), leaseCheck);
       hasMarker = false;
     }
     while (!numbers.isEmpty()) {
-      store.delete(ObjectNames.inventory(generation, numbers.getFirst()), permit);
+      store.delete(ObjectNames.inventory(generation, numbers.getFirst()), leaseCheck);
       numbers.removeFirst();
     }
   }
 
-  private void check() throws IOException {
+  private void checkForOtherWriter() throws IOException {
     Optional<Inventory> last =
         get(
             numbers.isEmpty()
@@ -244,30 +245,30 @@ final class InventoryWriter {
         last.filter(stored::equals).isPresent()
             && (!numbered || get(ObjectNames.inventory(generation, lastNumber + 1)).isEmpty());
     if (!unchanged) {
-      readAgain();
+      reload();
     }
     checkedNanos = clock.nanoTime();
   }
 
-  private void readAgain() throws IOException {
-    StoredInventory found = StoredInventory.read(store, generation);
-    Inventory other = found.inventory();
-    if (other.getWriterToken() != wanted.getWriterToken()
+  private void reload() throws IOException {
+    StoredInventory existing = StoredInventory.read(store, generation);
+    Inventory other = existing.inventory();
+    if (other.getWriterToken() != desired.getWriterToken()
         && other.getWriterToken() != stored.getWriterToken()
-        && other.getWriterSinceMillis() >= wanted.getWriterSinceMillis()) {
+        && other.getWriterSinceMillis() >= desired.getWriterSinceMillis()) {
       throw new SourceException(
           SourceException.Reason.LEASE_LOST,
           "Another writer has begun to write to %s. It may belong to a copy of this cluster."
-              .formatted(store.place()));
+              .formatted(store.canonicalLocation()));
     }
-    isCertain &= found.problems().isEmpty() && other.equals(stored);
+    isStoredCurrent &= existing.problems().isEmpty() && other.equals(stored);
     numbers.clear();
-    numbers.addAll(found.numbers());
+    numbers.addAll(existing.numbers());
     lastNumber = Math.max(lastNumber, numbers.isEmpty() ? 0 : numbers.getLast());
-    if (found.isNumbered()) {
-      useNumbers();
+    if (existing.isNumbered()) {
+      useNumberedFormat();
     }
-    hasMarker = found.hasMarker();
+    hasMarker = existing.hasMarker();
   }
 
   private Optional<Inventory> get(String object) throws ArchiveException {

@@ -19,7 +19,7 @@ final class NoLogArchive implements BackupJob.LogArchive {
   }
 
   @Override
-  public void hold() throws SourceException {
+  public void retainLogs() throws SourceException {
     session.report(progress.clearArchived().build());
   }
 
@@ -36,12 +36,12 @@ final class NoLogArchive implements BackupJob.LogArchive {
   }
 
   @Override
-  public void release() throws SourceException {
+  public void releaseLogs() throws SourceException {
     session.report(progress.build());
   }
 
   @Override
-  public void completed(BackupManifest manifest) throws SourceException {
+  public void onCompleted(BackupManifest manifest) throws SourceException {
     long millis = manifest.getCut().getMillis();
     session.report(progress.setRestorableMillis(millis).setBackupMillis(millis).build());
   }

@@ -27,15 +27,15 @@ import org.jspecify.annotations.Nullable;
 final class ObjectUpload {
   private final WriterSession session;
   private final ObjectStore store;
-  private final String folder;
+  private final String prefix;
   private final boolean readBack;
-  private final Map<String, Target.Listed> existing = new HashMap<>();
+  private final Map<String, Target.ObjectInfo> existing = new HashMap<>();
 
   /**
    * The uploads of this backup, by default object name. The backup fails unless all of them
    * succeed.
    */
-  private final Map<String, Claim> claims = new ConcurrentHashMap<>();
+  private final Map<String, Upload> uploads = new ConcurrentHashMap<>();
 
   /** Whether the storage has refused to overwrite an object. */
   private volatile boolean writeOnce;
@@ -43,7 +43,7 @@ final class ObjectUpload {
   private final AtomicLong sentBytes = new AtomicLong();
 
   /** The upload of one distinct content. Its monitor is held while the content is sent. */
-  private static final class Claim {
+  private static final class Upload {
     @Nullable ObjectReference sent;
   }
 
@@ -52,14 +52,14 @@ final class ObjectUpload {
    *
    * @param readBack whether an existing object is read and verified before the backup reuses it
    */
-  ObjectUpload(WriterSession session, Generation found, boolean readBack) {
+  ObjectUpload(WriterSession session, Generation generation, boolean readBack) {
     this.session = session;
     this.readBack = readBack;
     store = session.archive().store();
-    folder = ObjectNames.objects(session.generation());
-    found.objects().stream()
-        .filter(object -> object.name().startsWith(folder))
-        .forEach(object -> existing.put(object.name().substring(folder.length()), object));
+    prefix = ObjectNames.objects(session.generation());
+    generation.objects().stream()
+        .filter(object -> object.name().startsWith(prefix))
+        .forEach(object -> existing.put(object.name().substring(prefix.length()), object));
   }
 
   /**
@@ -92,10 +92,13 @@ final class ObjectUpload {
     return known.isPresent() ? known.get() : send(reference, content);
   }
 
-  private Optional<ObjectReference> findIntact(ObjectReference usual) throws ArchiveException {
-    for (var at = usual; existing.containsKey(at.getName()); at = underNextName(at)) {
-      if (isIntact(at)) {
-        return Optional.of(at);
+  private Optional<ObjectReference> findIntact(ObjectReference defaultReference)
+      throws ArchiveException {
+    for (var candidate = defaultReference;
+        existing.containsKey(candidate.getName());
+        candidate = withAlternativeName(candidate)) {
+      if (isIntact(candidate)) {
+        return Optional.of(candidate);
       }
     }
     return Optional.empty();
@@ -105,7 +108,7 @@ final class ObjectUpload {
    * Derives an alternative name for content whose name is taken by an unusable object that cannot
    * be overwritten.
    */
-  private ObjectReference underNextName(ObjectReference taken) {
+  private ObjectReference withAlternativeName(ObjectReference taken) {
     byte[] seed = ("the name after " + taken.getName()).getBytes(StandardCharsets.US_ASCII);
     return taken.toBuilder().setName(store.reference(seed).getName()).build();
   }
@@ -131,31 +134,34 @@ final class ObjectUpload {
     }
   }
 
-  private ObjectReference send(ObjectReference usual, byte[] content) throws IOException {
-    Claim claim = claims.computeIfAbsent(usual.getName(), _ -> new Claim());
-    synchronized (claim) {
-      for (var at = usual; claim.sent == null; at = underNextName(at)) {
-        if (tryPut(at, content)) {
-          claim.sent = at;
+  private ObjectReference send(ObjectReference defaultReference, byte[] content)
+      throws IOException {
+    Upload upload = uploads.computeIfAbsent(defaultReference.getName(), _ -> new Upload());
+    synchronized (upload) {
+      for (var candidate = defaultReference;
+          upload.sent == null;
+          candidate = withAlternativeName(candidate)) {
+        if (tryPut(candidate, content)) {
+          upload.sent = candidate;
         }
       }
-      return claim.sent;
+      return upload.sent;
     }
   }
 
   private boolean tryPut(ObjectReference reference, byte[] content) throws IOException {
-    Target.Listed there = existing.get(reference.getName());
+    Target.ObjectInfo existingObject = existing.get(reference.getName());
     // Avoid the name of an object that is temporarily restored from cold storage. A rejected put
     // would find matching content and count as a success, but the object would become unreadable
     // again.
-    if (there != null && (writeOnce || there.thawed())) {
+    if (existingObject != null && (writeOnce || existingObject.thawed())) {
       return false;
     }
     try {
       put(reference, content);
       return true;
     } catch (ArchiveException e) {
-      if (there == null || e.reason() != ArchiveException.Reason.PROTECTED) {
+      if (existingObject == null || e.reason() != ArchiveException.Reason.PROTECTED) {
         throw e;
       }
       writeOnce = true;
@@ -164,7 +170,7 @@ final class ObjectUpload {
   }
 
   private void put(ObjectReference reference, byte[] content) throws IOException {
-    sentBytes.addAndGet(session.put(folder + reference.getName(), content));
+    sentBytes.addAndGet(session.put(prefix + reference.getName(), content));
   }
 
   long sentBytes() {
@@ -176,9 +182,9 @@ final class ObjectUpload {
    * them.
    */
   void undo() throws IOException {
-    for (Claim claim : new TreeMap<>(claims).values()) {
-      if (claim.sent != null && !existing.containsKey(claim.sent.getName())) {
-        session.delete(folder + claim.sent.getName());
+    for (Upload upload : new TreeMap<>(uploads).values()) {
+      if (upload.sent != null && !existing.containsKey(upload.sent.getName())) {
+        session.delete(prefix + upload.sent.getName());
       }
     }
   }

@@ -1,7 +1,7 @@
 package dev.flotilla.backup.write;
 
 import dev.flotilla.backup.archive.Generation;
-import dev.flotilla.backup.archive.ReadBack;
+import dev.flotilla.backup.archive.IntegrityChecker;
 import dev.flotilla.backup.archive.RestorableRange;
 import dev.flotilla.backup.format.ArchiveException;
 import dev.flotilla.backup.format.ObjectNames;
@@ -28,11 +28,11 @@ import java.util.function.Supplier;
  * restore.
  */
 public final class Pruner {
-  private static final String WAY_OUT = ", or add --allow-last to delete it all the same";
+  private static final String ALLOW_LAST_HINT = ", or add --allow-last to delete it all the same";
 
   /** Determines how far back every point in time stays restorable. */
-  public interface Period {
-    long millis(Generation found, long groupMillis);
+  public interface RetentionPeriod {
+    long millis(Generation generation, long clusterMillis);
   }
 
   private final WriterSession session;
@@ -49,18 +49,19 @@ public final class Pruner {
    * Prunes the target, keeping every restorable time within the retention period, and the newest
    * intact backup.
    */
-  public Pruned prune(Duration keep) throws IOException {
-    return prune(keep, _ -> {});
+  public PruneResult prune(Duration retention) throws IOException {
+    return prune(retention, _ -> {});
   }
 
   /**
    * Prunes with a fixed retention period.
    *
-   * @param cutOff receives the start of the period, by the earlier of the cluster's and the local
-   *     clock, before anything is deleted
+   * @param cutoffListener receives the start of the period, by the earlier of the cluster's and the
+   *     local clock, before anything is deleted
    */
-  public Pruned prune(Duration keep, Consumer<Instant> cutOff) throws IOException {
-    return prune((_, _) -> keep.toMillis(), () -> "", cutOff);
+  public PruneResult prune(Duration retention, Consumer<Instant> cutoffListener)
+      throws IOException {
+    return prune((_, _) -> retention.toMillis(), () -> "", cutoffListener);
   }
 
   /**
@@ -69,25 +70,28 @@ public final class Pruner {
    * @param liveChain supplies the chain (gap-free run of log segments) to which the backup service
    *     is appending
    */
-  public Pruned prune(Period period, Supplier<String> liveChain, Consumer<Instant> cutOff)
+  public PruneResult prune(
+      RetentionPeriod period, Supplier<String> liveChain, Consumer<Instant> cutoffListener)
       throws IOException {
-    Generation found = read();
+    Generation generation = read();
     // Read the chain and the clocks after the listing, so that nothing in the listing is newer than
     // they are.
     String chain = liveChain.get();
-    long groupMillis = groupMillis();
-    long clockMillis = session.clock().wallMillis();
-    long keepMillis = period.millis(found, groupMillis);
-    cutOff.accept(
-        Instant.ofEpochMilli(Math.max(0, Math.min(groupMillis, clockMillis) - keepMillis)));
-    ReadBack readBack = new ReadBack(session.archive(), found, progress);
+    long clusterMillis = clusterMillis();
+    long localMillis = session.clock().wallMillis();
+    long retentionMillis = period.millis(generation, clusterMillis);
+    cutoffListener.accept(
+        Instant.ofEpochMilli(Math.max(0, Math.min(clusterMillis, localMillis) - retentionMillis)));
+    IntegrityChecker integrity = new IntegrityChecker(session.archive(), generation, progress);
     Expiry expiry =
-        Expiry.decide(new RetentionClock(found, groupMillis, clockMillis), keepMillis, readBack);
-    return carryOut(readBack.found(), expiry.expired(), expiry.spared(), chain, groupMillis);
+        Expiry.decide(
+            new RetentionClock(generation, clusterMillis, localMillis), retentionMillis, integrity);
+    return execute(
+        integrity.generation(), expiry.expired(), expiry.keptAsFallback(), chain, clusterMillis);
   }
 
   /** Deletes one backup of the writer's generation, or the whole of another generation. */
-  public Pruned drop(String name) throws IOException {
+  public PruneResult drop(String name) throws IOException {
     return drop(name, false);
   }
 
@@ -96,24 +100,26 @@ public final class Pruner {
    *
    * @param allowLast whether to delete even if no intact backup would remain
    */
-  public Pruned drop(String name, boolean allowLast) throws IOException {
-    Generation own = read();
-    if (own.backupIds().contains(name)) {
+  public PruneResult drop(String name, boolean allowLast) throws IOException {
+    Generation current = read();
+    if (current.backupIds().contains(name)) {
       if (!allowLast) {
-        requireWhole(own, name, name + " is the last backup%s. Create another one first");
+        requireIntactBackup(
+            current, name, name + " is the last backup%s. Create another one first");
       }
-      return carryOut(own, new TreeSet<>(Set.of(name)), new TreeSet<>(), "", groupMillis());
+      return execute(current, new TreeSet<>(Set.of(name)), new TreeSet<>(), "", clusterMillis());
     }
-    if (name.equals(own.name()) || !session.archive().generationNames().contains(name)) {
+    if (name.equals(current.name()) || !session.archive().generationNames().contains(name)) {
       throw ArchiveException.refused(
           name
               + " is neither a backup of the cluster's current generation nor an earlier generation");
     }
     if (!allowLast) {
-      requireWhole(own, "", "the cluster's current generation has no backup%s. Create one first");
+      requireIntactBackup(
+          current, "", "the cluster's current generation has no backup%s. Create one first");
     }
     Generation other = session.archive().generation(name);
-    if (isStillWritten(other, own)) {
+    if (isStillWritten(other, current)) {
       throw ArchiveException.refused(
           "another cluster still writes the generation %s. Stop its backups, and try again in a minute"
               .formatted(name));
@@ -121,7 +127,7 @@ public final class Pruner {
     return dropGeneration(other);
   }
 
-  private long groupMillis() throws IOException {
+  private long clusterMillis() throws IOException {
     return session.source().record().getMetaMillis();
   }
 
@@ -130,94 +136,100 @@ public final class Pruner {
    * appear unreferenced.
    */
   private Generation read() throws ArchiveException {
-    Generation found = session.read();
-    String folder = ObjectNames.backups(found.name());
+    Generation generation = session.read();
+    String prefix = ObjectNames.backups(generation.name());
     SortedSet<String> manifests = new TreeSet<>();
-    found.backups().forEach(backup -> manifests.add(folder + backup.getId()));
-    session.archive().store().list(folder).stream()
-        .map(Target.Listed::name)
+    generation.backups().forEach(backup -> manifests.add(prefix + backup.getId()));
+    session.archive().store().list(prefix).stream()
+        .map(Target.ObjectInfo::name)
         .forEach(manifests::add);
     for (String manifest : manifests) {
-      if (found.listed(manifest).isEmpty()) {
+      if (generation.findObject(manifest).isEmpty()) {
         throw new ArchiveException(
             ArchiveException.Reason.UNAVAILABLE,
             "the listing of %s lacks %s, which is there, so nothing is deleted"
-                .formatted(session.archive().store().place(), manifest));
+                .formatted(session.archive().store().canonicalLocation(), manifest));
       }
     }
-    return found;
+    return generation;
   }
 
   /**
    * Throws unless an intact backup other than {@code except} exists.
    *
-   * @param refusal the error message, with a {@code %s} after the word "backup" for details of any
-   *     damage
+   * @param messageFormat the error message, with a {@code %s} after the word "backup" for details
+   *     of any damage
    */
-  private void requireWhole(Generation own, String except, String refusal) throws IOException {
-    ReadBack readBack = new ReadBack(session.archive(), own, progress);
-    String why = "";
-    for (BackupManifest backup : own.backups().reversed()) {
+  private void requireIntactBackup(Generation current, String except, String messageFormat)
+      throws IOException {
+    IntegrityChecker integrity = new IntegrityChecker(session.archive(), current, progress);
+    String damage = "";
+    for (BackupManifest backup : current.backups().reversed()) {
       if (!backup.getId().equals(except)) {
-        if (readBack.isWhole(backup)) {
+        if (integrity.verifyBackup(backup)) {
           return;
         }
-        why = readBack.found().damageOf(backup).orElseThrow().getMessage();
+        damage = integrity.generation().damageOf(backup).orElseThrow().getMessage();
       }
     }
     throw ArchiveException.refused(
-        refusal.formatted("".equals(why) ? "" : " that may be whole (" + why + ")") + WAY_OUT);
+        messageFormat.formatted("".equals(damage) ? "" : " that may be whole (" + damage + ")")
+            + ALLOW_LAST_HINT);
   }
 
   /**
    * Returns whether another cluster appears to be writing {@code other}. A restored cluster may run
    * alongside the original, which holds a separate lease.
    */
-  private boolean isStillWritten(Generation other, Generation own) {
+  private boolean isStillWritten(Generation other, Generation current) {
     long newest = other.newestMillis();
     return Math.abs(session.clock().wallMillis() - newest) < RestorableRange.MAX_CUT_DISTANCE_MILLIS
-        && own.backups().stream().anyMatch(backup -> backup.getCut().getMillis() < newest);
+        && current.backups().stream().anyMatch(backup -> backup.getCut().getMillis() < newest);
   }
 
-  private Pruned dropGeneration(Generation other) throws IOException {
+  private PruneResult dropGeneration(Generation other) throws IOException {
     SortedSet<String> all = other.backupIds();
     if (dryRun) {
-      return planned(RetentionPlan.without(other, all, "", ""), new TreeSet<>(), Map.of());
+      return dryRunResult(RetentionPlan.forExpired(other, all, "", ""), new TreeSet<>(), Map.of());
     }
     session.emptyInventoryOf(other);
-    Pruned pruned =
-        delete(other, all, new TreeSet<>(), gone -> RetentionPlan.without(other, gone, "", ""));
+    PruneResult pruned =
+        delete(
+            other,
+            all,
+            new TreeSet<>(),
+            deletedIds -> RetentionPlan.forExpired(other, deletedIds, "", ""));
     if (pruned.failures().isEmpty()) {
       session.deleteInventoryOf(other);
     }
     return pruned;
   }
 
-  private Pruned carryOut(
-      Generation found,
+  private PruneResult execute(
+      Generation generation,
       SortedSet<String> expired,
-      SortedSet<String> spared,
+      SortedSet<String> keptAsFallback,
       String liveChain,
-      long groupMillis)
+      long clusterMillis)
       throws IOException {
-    String marker = StartMarkers.pending(found, groupMillis).orElse("");
-    Function<SortedSet<String>, RetentionPlan> planner =
+    String marker = StartMarkers.pending(generation, clusterMillis).orElse("");
+    Function<SortedSet<String>, RetentionPlan> planFor =
         ids -> {
-          RetentionPlan all = RetentionPlan.without(found, ids, liveChain, marker);
-          return found.hasInventory() ? all : all.onlyWhatItsBackupsName(found);
+          RetentionPlan all = RetentionPlan.forExpired(generation, ids, liveChain, marker);
+          return generation.hasInventory() ? all : all.onlyReferencedObjects(generation);
         };
     // Without an inventory, only the listing shows which backups share an object. Defer deleting
     // objects to the next run, which has both.
-    Function<SortedSet<String>, RetentionPlan> careful =
-        found.hasInventory() ? planner : planner.andThen(RetentionPlan::onlyManifests);
-    RetentionPlan plan = planner.apply(expired);
-    if (dryRun || found.objects().isEmpty()) {
-      return planned(careful.apply(expired), spared, found.damage());
+    Function<SortedSet<String>, RetentionPlan> safePlanFor =
+        generation.hasInventory() ? planFor : planFor.andThen(RetentionPlan::onlyManifests);
+    RetentionPlan plan = planFor.apply(expired);
+    if (dryRun || generation.objects().isEmpty()) {
+      return dryRunResult(safePlanFor.apply(expired), keptAsFallback, generation.damage());
     }
     try {
-      session.withdraw(found, plan.backups(), plan.chains());
-      if (!found.hasInventory()) {
-        enterReportedBackup(found);
+      session.removeFromInventory(generation, plan.backups(), plan.chains());
+      if (!generation.hasInventory()) {
+        recordReportedBackup(generation);
       }
     } catch (ArchiveException e) {
       if (e.reason() == ArchiveException.Reason.PROTECTED
@@ -227,11 +239,12 @@ public final class Pruner {
       // A full target has no space for a new inventory, and the deletions would invalidate the old
       // one.
       session.discardInventory();
-      careful = planner;
+      safePlanFor = planFor;
     }
-    Pruned pruned = delete(found, expired, spared, careful);
+    PruneResult pruned = delete(generation, expired, keptAsFallback, safePlanFor);
     // This call also adds back the backups that the target refused to delete.
-    session.withdraw(found, pruned.backups(), planner.apply(pruned.backups()).chains());
+    session.removeFromInventory(
+        generation, pruned.backups(), planFor.apply(pruned.backups()).chains());
     return pruned;
   }
 
@@ -239,12 +252,12 @@ public final class Pruner {
    * Adds the newest backup reported to the cluster to the inventory, in case the listing omitted
    * it.
    */
-  private void enterReportedBackup(Generation found) throws IOException {
+  private void recordReportedBackup(Generation generation) throws IOException {
     String id = ObjectNames.backupId(session.earlierProgress().getBackupMillis());
-    if (!found.backupIds().contains(id)) {
-      String manifest = ObjectNames.backups(found.name()) + id;
+    if (!generation.backupIds().contains(id)) {
+      String manifest = ObjectNames.backups(generation.name()) + id;
       try {
-        session.enterBackup(session.archive().store().get(manifest, BackupManifest.parser()));
+        session.recordBackup(session.archive().store().get(manifest, BackupManifest.parser()));
       } catch (ArchiveException e) {
         if (!e.concernsOneObject()) {
           throw e;
@@ -253,30 +266,31 @@ public final class Pruner {
     }
   }
 
-  private static Pruned planned(
-      RetentionPlan plan, SortedSet<String> spared, Map<String, ArchiveException> damage) {
-    return new Pruned(plan.backups(), plan.objects(), plan.unreadable(), spared, damage, List.of());
+  private static PruneResult dryRunResult(
+      RetentionPlan plan, SortedSet<String> keptAsFallback, Map<String, ArchiveException> damage) {
+    return new PruneResult(
+        plan.backups(), plan.objects(), plan.unreadable(), keptAsFallback, damage, List.of());
   }
 
   /**
    * Deletes the manifests, and only then selects the objects to delete, because a backup whose
    * manifest could not be deleted must keep its objects.
    */
-  private Pruned delete(
-      Generation found,
+  private PruneResult delete(
+      Generation generation,
       SortedSet<String> backups,
-      SortedSet<String> spared,
-      Function<SortedSet<String>, RetentionPlan> planner)
+      SortedSet<String> keptAsFallback,
+      Function<SortedSet<String>, RetentionPlan> planFor)
       throws IOException {
-    Deletion deletion = new Deletion(session, found, progress);
-    RetentionPlan plan = planner.apply(deletion.deleteManifests(backups));
+    Deletion deletion = new Deletion(session, generation, progress);
+    RetentionPlan plan = planFor.apply(deletion.deleteManifests(backups));
     deletion.deleteObjects(plan);
-    return new Pruned(
+    return new PruneResult(
         plan.backups(),
         deletion.deleted(),
         plan.unreadable(),
-        spared,
-        found.damage(),
+        keptAsFallback,
+        generation.damage(),
         deletion.failures());
   }
 }

@@ -25,47 +25,52 @@ final class RetentionClock {
   /**
    * The clock readings of one backup.
    *
-   * @param label the cluster's clock
-   * @param clock the local clock, or 0 if it was not recorded or the manifest is unreadable
+   * @param clusterMillis the cluster's clock
+   * @param localMillis the local clock, or 0 if it was not recorded or the manifest is unreadable
    * @param position the index in the inventory, which lists backups in the order in which they were
    *     added
    */
-  private record Reading(String id, long label, long clock, int position) {}
+  private record Reading(String id, long clusterMillis, long localMillis, int position) {}
 
   private final Map<String, Reading> readings = new HashMap<>();
-  private final long groupMillis;
-  private final long clockMillis;
+  private final long clusterNowMillis;
+  private final long localNowMillis;
 
   /** Creates an instance. Both clocks must have been read after the generation was listed. */
-  RetentionClock(Generation found, long groupMillis, long clockMillis) {
-    this.groupMillis = groupMillis;
-    this.clockMillis = clockMillis;
+  RetentionClock(Generation generation, long clusterNowMillis, long localNowMillis) {
+    this.clusterNowMillis = clusterNowMillis;
+    this.localNowMillis = localNowMillis;
     Map<String, ArchivedCut> cuts = new HashMap<>();
-    found.backups().forEach(backup -> cuts.put(backup.getId(), backup.getCut()));
-    List<String> entered = found.inventory().getBackupsList();
-    for (String id : found.backupIds()) {
+    generation.backups().forEach(backup -> cuts.put(backup.getId(), backup.getCut()));
+    List<String> inventoryOrder = generation.inventory().getBackupsList();
+    for (String id : generation.backupIds()) {
       ArchivedCut cut = cuts.get(id);
-      int position = entered.indexOf(id);
+      int position = inventoryOrder.indexOf(id);
       readings.put(
           id,
           new Reading(
               id,
               cut == null ? ObjectNames.millisOf(id) : cut.getMillis(),
               cut == null ? 0 : cut.getClockMillis(),
-              position < 0 ? entered.size() : position));
+              position < 0 ? inventoryOrder.size() : position));
     }
   }
 
   /** Returns a backup's age in milliseconds, or 0 or less if a clock cannot determine it. */
   long age(String id) {
     Reading backup = reading(id);
-    long label =
-        isFuture(backup.label()) ? next(backup, Reading::label, groupMillis) : backup.label();
-    long clock = backup.clock();
-    if (!hasClock(backup)) {
-      clock = Math.min(clock == 0 ? label : clock, next(backup, Reading::clock, clockMillis));
+    long clusterMillis =
+        isFuture(backup.clusterMillis())
+            ? nextReading(backup, Reading::clusterMillis, clusterNowMillis)
+            : backup.clusterMillis();
+    long localMillis = backup.localMillis();
+    if (!hasValidLocalTime(backup)) {
+      localMillis =
+          Math.min(
+              localMillis == 0 ? clusterMillis : localMillis,
+              nextReading(backup, Reading::localMillis, localNowMillis));
     }
-    return Math.min(groupMillis - label, clockMillis - clock);
+    return Math.min(clusterNowMillis - clusterMillis, localNowMillis - localMillis);
   }
 
   /** Returns whether {@code later} was definitely taken after {@code earlier}. */
@@ -77,35 +82,37 @@ final class RetentionClock {
    * Returns whether a cluster timestamp is in the future. The cluster's clock never goes back, so
    * such a timestamp comes from a history that was rolled back.
    */
-  boolean isFuture(long label) {
-    return label > groupMillis + TOLERANCE_MILLIS;
+  boolean isFuture(long clusterMillis) {
+    return clusterMillis > clusterNowMillis + TOLERANCE_MILLIS;
   }
 
   private boolean isLater(Reading later, Reading earlier) {
-    if (isFuture(later.label())) {
+    if (isFuture(later.clusterMillis())) {
       return false;
     }
-    boolean enteredLater = later.position() > earlier.position();
-    if (isFuture(earlier.label())) {
-      return enteredLater && !isEarlierByClock(later, earlier);
+    boolean addedLater = later.position() > earlier.position();
+    if (isFuture(earlier.clusterMillis())) {
+      return addedLater && !isEarlierByLocalClock(later, earlier);
     }
     return later.id().compareTo(earlier.id()) > 0
-        && (enteredLater || !isEarlierByClock(later, earlier));
+        && (addedLater || !isEarlierByLocalClock(later, earlier));
   }
 
-  private boolean isEarlierByClock(Reading one, Reading other) {
-    return hasClock(one) && hasClock(other) && one.clock() < other.clock();
+  private boolean isEarlierByLocalClock(Reading one, Reading other) {
+    return hasValidLocalTime(one)
+        && hasValidLocalTime(other)
+        && one.localMillis() < other.localMillis();
   }
 
-  private boolean hasClock(Reading backup) {
-    return backup.clock() > 0 && backup.clock() <= clockMillis + TOLERANCE_MILLIS;
+  private boolean hasValidLocalTime(Reading backup) {
+    return backup.localMillis() > 0 && backup.localMillis() <= localNowMillis + TOLERANCE_MILLIS;
   }
 
   /**
    * Returns the lowest reading of a clock at any later backup, or {@code nowMillis} if that is
    * lower.
    */
-  private long next(Reading backup, ToLongFunction<Reading> clock, long nowMillis) {
+  private long nextReading(Reading backup, ToLongFunction<Reading> clock, long nowMillis) {
     return readings.values().stream()
         .filter(other -> isLater(other, backup))
         .mapToLong(clock)

@@ -4,7 +4,7 @@ import dev.flotilla.backup.archive.Generation;
 import dev.flotilla.backup.archive.ManifestObjects;
 import dev.flotilla.backup.format.ObjectNames;
 import dev.flotilla.backup.format.SegmentName;
-import dev.flotilla.backup.storage.FolderTarget;
+import dev.flotilla.backup.storage.DirectoryTarget;
 import dev.flotilla.backup.storage.Target;
 import dev.flotilla.proto.archive.v1.BackupManifest;
 import java.util.ArrayList;
@@ -30,7 +30,7 @@ import java.util.TreeSet;
 record RetentionPlan(
     SortedSet<String> backups,
     SortedSet<String> chains,
-    List<Target.Listed> objects,
+    List<Target.ObjectInfo> objects,
     SortedSet<String> unreadable) {
 
   /**
@@ -40,11 +40,11 @@ record RetentionPlan(
    * @param marker the start marker of an interrupted backup, whose unreferenced objects must be
    *     kept, or empty if there is none
    */
-  static RetentionPlan without(
-      Generation found, SortedSet<String> expired, String liveChain, String marker) {
+  static RetentionPlan forExpired(
+      Generation generation, SortedSet<String> expired, String liveChain, String marker) {
     List<BackupManifest> kept =
-        found.backups().stream().filter(backup -> !expired.contains(backup.getId())).toList();
-    SortedSet<String> unreadable = new TreeSet<>(found.backupIds());
+        generation.backups().stream().filter(backup -> !expired.contains(backup.getId())).toList();
+    SortedSet<String> unreadable = new TreeSet<>(generation.backupIds());
     unreadable.removeAll(expired);
     kept.forEach(backup -> unreadable.remove(backup.getId()));
     if (!unreadable.isEmpty()) {
@@ -57,41 +57,42 @@ record RetentionPlan(
       firstNeeded.merge(backup.getChain(), backup.getNextSequence(), Math::min);
     }
     firstNeeded.putIfAbsent(liveChain, 1L);
-    Set<String> named = namedObjects(found);
-    SortedSet<String> chains = new TreeSet<>(found.chains().keySet());
-    found.inventory().getChainsList().forEach(extent -> chains.add(extent.getChain()));
+    Set<String> referenced = referencedObjects(generation);
+    SortedSet<String> chains = new TreeSet<>(generation.chains().keySet());
+    generation.inventory().getChainsList().forEach(extent -> chains.add(extent.getChain()));
     chains.removeAll(firstNeeded.keySet());
     Set<SegmentName> replaced = new HashSet<>();
-    found
+    generation
         .chains()
         .values()
         .forEach(chain -> chain.replaced().forEach(it -> replaced.add(it.name())));
 
-    List<Target.Listed> objects = new ArrayList<>();
-    for (Target.Listed object : found.objects()) {
-      boolean unfinished = object.name().endsWith(FolderTarget.UNFINISHED);
-      String name = finishedName(object.name());
+    List<Target.ObjectInfo> objects = new ArrayList<>();
+    for (Target.ObjectInfo object : generation.objects()) {
+      boolean isTemporary = object.name().endsWith(DirectoryTarget.TEMP_SUFFIX);
+      String name = stripTempSuffix(object.name());
       Optional<SegmentName> segment = SegmentName.parse(name);
-      String last = name.substring(name.lastIndexOf('/') + 1);
+      String baseName = name.substring(name.lastIndexOf('/') + 1);
       boolean unused;
       if (segment.isPresent()) {
         SegmentName it = segment.get();
-        long end = found.chain(it.chain()).lastSequence();
+        long end = generation.chain(it.chain()).lastSequence();
         // Keep a chain's last segment, from which the service resumes, and the temporary file of
         // the next one, which it may be writing.
         unused =
             chains.contains(it.chain())
                 || replaced.contains(it)
-                || (unfinished
+                || (isTemporary
                     ? it.first() <= end || !it.chain().equals(liveChain)
                     : it.last() < Math.min(end, firstNeeded.getOrDefault(it.chain(), 0L)));
-      } else if (name.equals(ObjectNames.objects(found.name()) + last)) {
-        boolean wanted = needed.contains(last) || (!marker.isEmpty() && !named.contains(name));
-        unused = ObjectNames.HASH.matcher(last).matches() && (unfinished || !wanted);
-      } else if (name.equals(ObjectNames.started(found.name()) + last)) {
-        unused = ObjectNames.BACKUP_ID.matcher(last).matches() && !object.name().equals(marker);
+      } else if (name.equals(ObjectNames.objects(generation.name()) + baseName)) {
+        boolean wanted =
+            needed.contains(baseName) || (!marker.isEmpty() && !referenced.contains(name));
+        unused = ObjectNames.HASH.matcher(baseName).matches() && (isTemporary || !wanted);
+      } else if (name.equals(ObjectNames.started(generation.name()) + baseName)) {
+        unused = ObjectNames.BACKUP_ID.matcher(baseName).matches() && !object.name().equals(marker);
       } else {
-        unused = unfinished && name.startsWith(ObjectNames.backups(found.name()));
+        unused = isTemporary && name.startsWith(ObjectNames.backups(generation.name()));
       }
       if (unused) {
         objects.add(object);
@@ -104,32 +105,34 @@ record RetentionPlan(
    * Returns a plan that deletes only objects referenced by known manifests. Other objects may
    * belong to a backup that neither the listing nor the inventory (the stored catalog) has shown.
    */
-  RetentionPlan onlyWhatItsBackupsName(Generation found) {
-    Set<String> named = namedObjects(found);
-    List<Target.Listed> certain = objects.stream().filter(it -> named.contains(it.name())).toList();
-    return new RetentionPlan(backups, new TreeSet<>(), certain, unreadable);
+  RetentionPlan onlyReferencedObjects(Generation generation) {
+    Set<String> referenced = referencedObjects(generation);
+    List<Target.ObjectInfo> deletable =
+        objects.stream().filter(it -> referenced.contains(it.name())).toList();
+    return new RetentionPlan(backups, new TreeSet<>(), deletable, unreadable);
   }
 
   RetentionPlan onlyManifests() {
     return new RetentionPlan(backups, new TreeSet<>(), List.of(), unreadable);
   }
 
-  private static Set<String> namedObjects(Generation found) {
-    Set<String> named = new HashSet<>();
-    for (BackupManifest backup : found.backups()) {
+  private static Set<String> referencedObjects(Generation generation) {
+    Set<String> referenced = new HashSet<>();
+    for (BackupManifest backup : generation.backups()) {
       ManifestObjects.objects(backup)
-          .forEach(object -> named.add(ObjectNames.objects(found.name()) + object.getName()));
+          .forEach(
+              object -> referenced.add(ObjectNames.objects(generation.name()) + object.getName()));
     }
-    return named;
+    return referenced;
   }
 
-  private static String finishedName(String name) {
-    return name.endsWith(FolderTarget.UNFINISHED)
-        ? name.substring(0, name.length() - FolderTarget.UNFINISHED.length())
+  private static String stripTempSuffix(String name) {
+    return name.endsWith(DirectoryTarget.TEMP_SUFFIX)
+        ? name.substring(0, name.length() - DirectoryTarget.TEMP_SUFFIX.length())
         : name;
   }
 
   long bytes() {
-    return objects.stream().mapToLong(Target.Listed::size).sum();
+    return objects.stream().mapToLong(Target.ObjectInfo::size).sum();
   }
 }

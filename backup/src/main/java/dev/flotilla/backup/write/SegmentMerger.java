@@ -29,11 +29,11 @@ public final class SegmentMerger {
    * Merges the segments of a generation (timeline of the cluster). Returns the segments that were
    * skipped because they are damaged.
    */
-  public List<SegmentName> merge(Generation found) throws IOException {
+  public List<SegmentName> merge(Generation generation) throws IOException {
     List<SegmentName> damaged = new ArrayList<>();
-    for (LogChainListing chain : found.chains().values()) {
+    for (LogChainListing chain : generation.chains().values()) {
       for (List<SegmentName> run : runs(chain.segments())) {
-        mergeAround(damaged, run);
+        mergeSkippingDamaged(damaged, run);
       }
     }
     return damaged;
@@ -69,10 +69,11 @@ public final class SegmentMerger {
         lastCut = Math.max(lastCut, name.lastCutMillis());
       }
     }
-    return runs.stream().filter(found -> found.size() > 1).toList();
+    return runs.stream().filter(candidate -> candidate.size() > 1).toList();
   }
 
-  private void mergeAround(List<SegmentName> damaged, List<SegmentName> run) throws IOException {
+  private void mergeSkippingDamaged(List<SegmentName> damaged, List<SegmentName> run)
+      throws IOException {
     List<SegmentName> names = new ArrayList<>();
     LogSegment.Builder merged = LogSegment.newBuilder();
     session
@@ -97,7 +98,7 @@ public final class SegmentMerger {
 
   private Optional<LogSegment> read(SegmentName name) throws ArchiveException {
     try {
-      return Optional.of(session.archive().store().get(name.object(), LogSegment.parser()));
+      return Optional.of(session.archive().store().get(name.objectName(), LogSegment.parser()));
     } catch (ArchiveException e) {
       if (e.concernsOneObject()) {
         return Optional.empty();
@@ -116,7 +117,7 @@ public final class SegmentMerger {
               first.first(),
               parts.getLast().last(),
               merged.getCutsList());
-      session.put(name.object(), merged.toByteArray());
+      session.put(name.objectName(), merged.toByteArray());
     }
   }
 }

@@ -20,35 +20,35 @@ final class StartMarkers {
   private static final Duration LIFETIME = Duration.ofDays(7);
 
   private final WriterSession session;
-  private final Generation found;
+  private final Generation generation;
   private final SortedSet<String> ids;
 
-  StartMarkers(WriterSession session, Generation found) {
+  StartMarkers(WriterSession session, Generation generation) {
     this.session = session;
-    this.found = found;
-    ids = idsIn(found);
+    this.generation = generation;
+    ids = idsIn(generation);
   }
 
   /**
    * Returns the marker that currently protects unreferenced objects: a recent marker after which no
    * backup has completed.
    */
-  static Optional<String> pending(Generation found, long groupMillis) {
-    String oldest = ObjectNames.backupId(Math.max(0, groupMillis - LIFETIME.toMillis()));
-    String newest = ObjectNames.backupId(groupMillis + LIFETIME.toMillis());
-    return idsIn(found).subSet(oldest, newest).stream()
-        .filter(id -> found.backupIds().subSet(id, newest).isEmpty())
+  static Optional<String> pending(Generation generation, long clusterMillis) {
+    String oldest = ObjectNames.backupId(Math.max(0, clusterMillis - LIFETIME.toMillis()));
+    String newest = ObjectNames.backupId(clusterMillis + LIFETIME.toMillis());
+    return idsIn(generation).subSet(oldest, newest).stream()
+        .filter(id -> generation.backupIds().subSet(id, newest).isEmpty())
         .findFirst()
-        .map(id -> ObjectNames.started(found.name()) + id);
+        .map(id -> ObjectNames.started(generation.name()) + id);
   }
 
-  private static SortedSet<String> idsIn(Generation found) {
-    String folder = ObjectNames.started(found.name());
+  private static SortedSet<String> idsIn(Generation generation) {
+    String prefix = ObjectNames.started(generation.name());
     List<String> ids =
-        found.objects().stream()
-            .map(Target.Listed::name)
-            .filter(name -> name.startsWith(folder))
-            .map(name -> name.substring(folder.length()))
+        generation.objects().stream()
+            .map(Target.ObjectInfo::name)
+            .filter(name -> name.startsWith(prefix))
+            .map(name -> name.substring(prefix.length()))
             .filter(ObjectNames.BACKUP_ID.asMatchPredicate())
             .toList();
     return new TreeSet<>(ids);
@@ -59,9 +59,9 @@ final class StartMarkers {
    * attempts cannot fill the storage.
    */
   void start(String id) throws IOException {
-    if (pending(found, ObjectNames.millisOf(id)).isEmpty()) {
+    if (pending(generation, ObjectNames.millisOf(id)).isEmpty()) {
       ids.add(id);
-      session.put(ObjectNames.started(found.name()) + id, new byte[0]);
+      session.put(ObjectNames.started(generation.name()) + id, new byte[0]);
     }
   }
 
@@ -69,7 +69,7 @@ final class StartMarkers {
     try {
       // Delete only the newest marker. Older ones remain only if the storage rejects deletions.
       if (!ids.isEmpty()) {
-        session.delete(ObjectNames.started(found.name()) + ids.getLast());
+        session.delete(ObjectNames.started(generation.name()) + ids.getLast());
       }
     } catch (ArchiveException _) {
       // A leftover marker is harmless, and pruning deletes it.

@@ -28,16 +28,16 @@ import java.util.function.Predicate;
  *
  * @param recordedName the lease name in the inventory, or empty if there was none
  * @param sinceMillis the metadata group's time just before the lease was acquired
- * @param wentBack whether the target has restore points unknown to this cluster, which shows that
- *     the cluster was rolled back
+ * @param wasRolledBack whether the target has restore points unknown to this cluster, which shows
+ *     that the cluster was rolled back
  */
 record TargetLease(
-    WriterLease lease, String name, String recordedName, long sinceMillis, boolean wentBack) {
+    WriterLease lease, String name, String recordedName, long sinceMillis, boolean wasRolledBack) {
   /**
    * The maximum number of lease names per location, which equals the number of targets that a
    * cluster can record.
    */
-  private static final int MAX_NAMESAKES = 16;
+  private static final int MAX_NAMES_PER_LOCATION = 16;
 
   /**
    * Allows for the slightly inaccurate time of a node that has just lost the leadership of the
@@ -45,69 +45,71 @@ record TargetLease(
    */
   private static final Duration TIME_TOLERANCE = Duration.ofMinutes(1);
 
-  static TargetLease take(
-      ClusterSource source, Archive archive, String writer, Predicate<String> isElsewhere)
+  static TargetLease acquire(
+      ClusterSource source, Archive archive, String writer, Predicate<String> isOtherTarget)
       throws IOException {
     // A writer renews its lease, stores a restore point, and then reports it. So the target has
     // everything that the record read before the listing reports, and the record read afterwards
     // covers everything in the listing.
     BackupRecord before = source.record().getRecord();
-    Generation own = archive.generation(ObjectNames.generation(before.getGeneration()));
-    Generation known = own.objects().isEmpty() ? nearestAncestor(archive, before, own) : own;
+    Generation current = archive.generation(ObjectNames.generation(before.getGeneration()));
+    Generation known =
+        current.objects().isEmpty() ? nearestAncestor(archive, before, current) : current;
     RecordReply after = source.record();
 
-    String place = archive.store().place();
+    String location = archive.store().canonicalLocation();
     String recorded = known.inventory().getLease();
-    boolean wentBack =
+    boolean wasRolledBack =
         after.getRecord().getGeneration() == before.getGeneration()
-            && isAhead(own, after, recorded.isEmpty() ? place : recorded);
-    SourceException taken = null;
-    for (String name : candidates(recorded, place)) {
-      boolean ofAnother = reported(before, name) > Lineage.lastLabel(known);
+            && isAhead(current, after, recorded.isEmpty() ? location : recorded);
+    SourceException leaseConflict = null;
+    for (String name : candidates(recorded, location)) {
+      boolean belongsToOtherTarget = reportedMillis(before, name) > Lineage.lastLabel(known);
       // A target that was emptied, or rolled back to a copy, keeps its lease name.
-      boolean namedHere =
-          name.equals(place)
-              || name.startsWith(place + " (")
+      boolean matchesLocation =
+          name.equals(location)
+              || name.startsWith(location + " (")
               || name.equals(archive.store().location());
       // A different location may be an alias of this target, so its lease is skipped only if it is
       // free or shows restore points that this target lacks.
-      if (!namedHere && (ofAnother || (isFree(after, name) && isElsewhere.test(name)))) {
+      if (!matchesLocation
+          && (belongsToOtherTarget || (isFree(after, name) && isOtherTarget.test(name)))) {
         continue;
       }
       try {
         WriterLease lease = source.acquire(name, writer, WriterSession.LEASE_TTL);
-        return new TargetLease(lease, name, recorded, after.getMetaMillis(), wentBack);
+        return new TargetLease(lease, name, recorded, after.getMetaMillis(), wasRolledBack);
       } catch (SourceException e) {
-        if (e.reason() != SourceException.Reason.LEASE_TAKEN || !ofAnother) {
+        if (e.reason() != SourceException.Reason.LEASE_TAKEN || !belongsToOtherTarget) {
           throw e;
         }
-        taken = e;
+        leaseConflict = e;
       }
     }
-    throw Objects.requireNonNull(taken);
+    throw Objects.requireNonNull(leaseConflict);
   }
 
   /**
    * Returns the nearest stored ancestor of the current generation (timeline of the cluster),
-   * because a target keeps its lease across generations. Returns {@code own} if there is no
+   * because a target keeps its lease across generations. Returns {@code current} if there is no
    * ancestor, or its lease is unknown.
    */
-  private static Generation nearestAncestor(Archive archive, BackupRecord record, Generation own)
-      throws IOException {
+  private static Generation nearestAncestor(
+      Archive archive, BackupRecord record, Generation current) throws IOException {
     Set<String> names = archive.generationNames();
     for (long ancestor : record.getAncestorsList()) {
       if (names.contains(ObjectNames.generation(ancestor))) {
-        Generation found = archive.generation(ObjectNames.generation(ancestor));
-        return record.containsTargets(found.inventory().getLease()) ? found : own;
+        Generation generation = archive.generation(ObjectNames.generation(ancestor));
+        return record.containsTargets(generation.inventory().getLease()) ? generation : current;
       }
     }
-    return own;
+    return current;
   }
 
-  private static List<String> candidates(String recorded, String place) {
-    Set<String> names = new LinkedHashSet<>(List.of(recorded, place));
-    for (int number = 2; number <= MAX_NAMESAKES; number++) {
-      names.add(place + " (" + number + ")");
+  private static List<String> candidates(String recorded, String location) {
+    Set<String> names = new LinkedHashSet<>(List.of(recorded, location));
+    for (int number = 2; number <= MAX_NAMES_PER_LOCATION; number++) {
+      names.add(location + " (" + number + ")");
     }
     names.remove("");
     return List.copyOf(names);
@@ -119,18 +121,18 @@ record TargetLease(
   }
 
   /** Returns the newest restorable time reported under a lease, or 0 if there is none. */
-  private static long reported(BackupRecord record, String name) {
+  private static long reportedMillis(BackupRecord record, String name) {
     ArchiveProgress progress =
         record.getTargetsOrDefault(name, TargetRecord.getDefaultInstance()).getProgress();
-    long label = Math.max(progress.getRestorableMillis(), progress.getBackupMillis());
-    return label == WriterSession.NOTHING_RESTORABLE ? 0 : label;
+    long millis = Math.max(progress.getRestorableMillis(), progress.getBackupMillis());
+    return millis == WriterSession.NOTHING_RESTORABLE ? 0 : millis;
   }
 
-  private static boolean isAhead(Generation found, RecordReply reply, String name) {
-    long label = Lineage.lastLabel(found);
-    if (label > reply.getMetaMillis() + TIME_TOLERANCE.toMillis()) {
+  private static boolean isAhead(Generation generation, RecordReply reply, String name) {
+    long millis = Lineage.lastLabel(generation);
+    if (millis > reply.getMetaMillis() + TIME_TOLERANCE.toMillis()) {
       return true;
     }
-    return Lineage.isBeyond(found, reply.getRecord(), name);
+    return Lineage.isAheadOfRecord(generation, reply.getRecord(), name);
   }
 }

@@ -51,18 +51,18 @@ public final class WriterSession implements AutoCloseable {
   private final ClusterSource source;
   private final Archive archive;
   private final Clock clock;
-  private final TargetLease held;
+  private final TargetLease targetLease;
   private final BackupRecord record;
   private final String generation;
   private final String cluster;
-  private final Descent descent;
+  private final Descent ancestry;
   private final InventoryWriter inventory;
 
   /**
    * Held in shared mode by writes and reports, so that none takes effect after the next generation
    * has begun.
    */
-  private final ReadWriteLock use = new ReentrantReadWriteLock();
+  private final ReadWriteLock generationLock = new ReentrantReadWriteLock();
 
   private volatile boolean hasEnded;
   private volatile int level;
@@ -71,43 +71,44 @@ public final class WriterSession implements AutoCloseable {
       ClusterSource source,
       Archive archive,
       Clock clock,
-      TargetLease held,
+      TargetLease targetLease,
       BackupRecord record,
       ClusterLayout layout)
       throws ArchiveException {
     this.source = source;
     this.archive = archive;
     this.clock = clock;
-    this.held = held;
+    this.targetLease = targetLease;
     this.record = record;
     cluster = layout.getClusterId();
     generation = ObjectNames.generation(record.getGeneration());
     StoredInventory found = StoredInventory.read(archive.store(), generation);
     Inventory before = found.inventory();
     if (!before.getLease().isEmpty()
-        && !before.getLease().equals(held.name())
-        && !before.getLease().equals(held.recordedName())) {
+        && !before.getLease().equals(targetLease.name())
+        && !before.getLease().equals(targetLease.recordedName())) {
       throw ArchiveException.refused(
           "another writer has just started to use " + before.getLease() + ". Try again");
     }
-    descent = before.hasDescent() ? before.getDescent() : findDescent();
+    ancestry = before.hasDescent() ? before.getDescent() : findAncestry();
     Inventory own =
         before.toBuilder()
             .setCluster(cluster)
-            .setLease(held.name())
-            .setDescent(descent)
-            .setWriterToken(entry().getWriter().getToken())
-            .setWriterSinceMillis(held.sinceMillis())
+            .setLease(targetLease.name())
+            .setDescent(ancestry)
+            .setWriterToken(targetRecord().getWriter().getToken())
+            .setWriterSinceMillis(targetLease.sinceMillis())
             .build();
     inventory =
-        new InventoryWriter(archive.store(), held.lease()::check, clock, generation, found, own);
-    noteLevel(layout);
+        new InventoryWriter(
+            archive.store(), targetLease.lease()::check, clock, generation, found, own);
+    updateLevel(layout);
   }
 
   /**
    * Checks that the target belongs to this cluster and matches the encryption key, and acquires the
    * lease. Writes nothing to the target. Starts a new generation if the cluster {@linkplain
-   * #wentBack was rolled back}.
+   * #wasRolledBack was rolled back}.
    *
    * @param writer a description of the lease holder, for operators
    * @throws SourceException with {@code LEASE_TAKEN}, without waiting, if another writer holds the
@@ -122,14 +123,14 @@ public final class WriterSession implements AutoCloseable {
    * Opens a session that can distinguish a copied target from its original, even before the
    * original has been written to again.
    *
-   * @param isElsewhere tests whether a location is known to be a different target from this one
+   * @param isOtherTarget tests whether a location is known to be a different target from this one
    */
   public static WriterSession open(
       ClusterSource source,
       Archive archive,
       String writer,
       Clock clock,
-      Predicate<String> isElsewhere)
+      Predicate<String> isOtherTarget)
       throws IOException {
     ClusterLayout layout = source.layout();
     for (String name : archive.generationNames()) {
@@ -141,15 +142,15 @@ public final class WriterSession implements AutoCloseable {
                 .formatted(archive.store().location(), owner, layout.getClusterId()));
       }
     }
-    TargetLease held = TargetLease.take(source, archive, writer, isElsewhere);
+    TargetLease targetLease = TargetLease.acquire(source, archive, writer, isOtherTarget);
     try {
-      BackupRecord record = held.lease().record();
-      if (held.wentBack()) {
-        record = held.lease().leaveGeneration(record.getGeneration());
+      BackupRecord record = targetLease.lease().record();
+      if (targetLease.wasRolledBack()) {
+        record = targetLease.lease().leaveGeneration(record.getGeneration());
       }
-      return new WriterSession(source, archive, clock, held, record, layout);
+      return new WriterSession(source, archive, clock, targetLease, record, layout);
     } catch (IOException | RuntimeException e) {
-      held.lease().close();
+      targetLease.lease().close();
       throw e;
     }
   }
@@ -163,42 +164,43 @@ public final class WriterSession implements AutoCloseable {
    */
   public Optional<WriterSession> nextGeneration() throws IOException {
     BackupRecord next;
-    use.writeLock().lock();
+    generationLock.writeLock().lock();
     try {
-      next = held.lease().leaveGeneration(record.getGeneration());
+      next = targetLease.lease().leaveGeneration(record.getGeneration());
       if (next.getGeneration() == record.getGeneration()) {
         return Optional.empty();
       }
       hasEnded = true;
     } finally {
-      use.writeLock().unlock();
+      generationLock.writeLock().unlock();
     }
-    return Optional.of(new WriterSession(source, archive, clock, held, next, source.layout()));
+    return Optional.of(
+        new WriterSession(source, archive, clock, targetLease, next, source.layout()));
   }
 
   /**
    * Returns the generation's recorded ancestry, or computes it. The target's other generations are
    * included only if this generation has no cut yet.
    */
-  private Descent findDescent() throws ArchiveException {
-    Generation own = read();
-    Optional<Descent> recorded = Lineage.descent(own);
+  private Descent findAncestry() throws ArchiveException {
+    Generation contents = read();
+    Optional<Descent> recorded = Lineage.ancestry(contents);
     if (recorded.isPresent()) {
       return recorded.get();
     }
-    Descent.Builder found = Descent.newBuilder();
-    record.getAncestorsList().forEach(it -> found.addAncestors(ObjectNames.generation(it)));
-    if (own.backupIds().isEmpty() && own.chains().isEmpty()) {
+    Descent.Builder builder = Descent.newBuilder();
+    record.getAncestorsList().forEach(it -> builder.addAncestors(ObjectNames.generation(it)));
+    if (contents.backupIds().isEmpty() && contents.chains().isEmpty()) {
       for (String name : archive.generationNames()) {
         if (!name.equals(generation)) {
-          found
+          builder
               .addFoundBuilder()
               .setGeneration(name)
               .setLastLabel(Lineage.lastLabel(archive.generation(name)));
         }
       }
     }
-    return found.build();
+    return builder.build();
   }
 
   public ClusterSource source() {
@@ -215,9 +217,9 @@ public final class WriterSession implements AutoCloseable {
   }
 
   /** Converts a cut that was just taken to the archive's format, adding the clock readings. */
-  public ArchivedCut archived(Cut cut) {
+  public ArchivedCut toArchivedCut(Cut cut) {
     long now = clock.wallMillis();
-    return CutFormat.archived(cut).toBuilder()
+    return CutFormat.toArchivedCut(cut).toBuilder()
         .setClockMillis(now)
         .setNodeClockMillis(
             CutTime.nodeClock(cut.getClockMillis(), cut.getSteadyClockMillis(), now))
@@ -232,13 +234,13 @@ public final class WriterSession implements AutoCloseable {
     return cluster;
   }
 
-  public Descent descent() {
-    return descent;
+  public Descent ancestry() {
+    return ancestry;
   }
 
   /** Returns whether the target had cuts unknown to the cluster when the lease was acquired. */
-  public boolean wentBack() {
-    return held.wentBack();
+  public boolean wasRolledBack() {
+    return targetLease.wasRolledBack();
   }
 
   /** Returns whether the cluster is known to have left this generation. */
@@ -253,24 +255,24 @@ public final class WriterSession implements AutoCloseable {
 
   /** Queries the cluster's feature level, which determines the inventory's format. */
   public int refreshLevel() throws SourceException {
-    noteLevel(source.layout());
+    updateLevel(source.layout());
     return level;
   }
 
-  private void noteLevel(ClusterLayout layout) {
+  private void updateLevel(ClusterLayout layout) {
     level = layout.getLevel().getLevel();
     if (level >= Levels.V0_4) {
-      inventory.useNumbers();
+      inventory.useNumberedFormat();
     }
   }
 
-  private TargetRecord entry() {
-    return record.getTargetsOrDefault(held.name(), TargetRecord.getDefaultInstance());
+  private TargetRecord targetRecord() {
+    return record.getTargetsOrDefault(targetLease.name(), TargetRecord.getDefaultInstance());
   }
 
   /** Returns the progress that the target's previous writer reported to the cluster. */
   public ArchiveProgress earlierProgress() {
-    return entry().getProgress();
+    return targetRecord().getProgress();
   }
 
   /**
@@ -290,16 +292,17 @@ public final class WriterSession implements AutoCloseable {
   }
 
   public void report(ArchiveProgress progress) throws SourceException {
-    use.readLock().lock();
+    generationLock.readLock().lock();
     try {
       requireCurrent();
       // The writer of another target may have detected a rollback first, and started a new
       // generation.
-      if (held.lease().report(progress).getRecord().getGeneration() != record.getGeneration()) {
+      if (targetLease.lease().report(progress).getRecord().getGeneration()
+          != record.getGeneration()) {
         hasEnded = true;
       }
     } finally {
-      use.readLock().unlock();
+      generationLock.readLock().unlock();
     }
   }
 
@@ -318,56 +321,56 @@ public final class WriterSession implements AutoCloseable {
 
   /** Stores an object while the lease lasts, and returns its size in the target. */
   public int put(String name, byte[] content) throws IOException {
-    use.readLock().lock();
+    generationLock.readLock().lock();
     try {
       requireCurrent();
-      inventory.claim();
-      return archive.store().put(name, content, held.lease()::check);
+      inventory.ensureOwnership();
+      return archive.store().put(name, content, targetLease.lease()::check);
     } finally {
-      use.readLock().unlock();
+      generationLock.readLock().unlock();
     }
   }
 
   public void delete(String name) throws IOException {
     requireCurrent();
     inventory.checkIfDue();
-    archive.store().delete(name, held.lease()::check);
+    archive.store().delete(name, targetLease.lease()::check);
   }
 
   /** Adds to the inventory whatever an interrupted writer stored but did not record. */
-  public void completeInventory(Generation found) throws IOException {
-    inventory.change(next -> complete(next, found));
+  public void completeInventory(Generation contents) throws IOException {
+    inventory.change(next -> complete(next, contents));
   }
 
-  private static void complete(Inventory.Builder inventory, Generation found) {
-    for (BackupManifest backup : found.backups()) {
+  private static void complete(Inventory.Builder inventory, Generation contents) {
+    for (BackupManifest backup : contents.backups()) {
       if (!inventory.getBackupsList().contains(backup.getId())) {
         inventory.addBackups(backup.getId());
       }
     }
-    found
+    contents
         .chains()
         .forEach((chain, log) -> StoredInventory.extend(inventory, chain, log.lastSequence()));
-    noteLabel(inventory, Lineage.lastLabel(found));
+    raiseLastLabel(inventory, Lineage.lastLabel(contents));
   }
 
-  private static void noteLabel(Inventory.Builder inventory, long label) {
+  private static void raiseLastLabel(Inventory.Builder inventory, long label) {
     inventory.setLastLabel(Math.max(label, inventory.getLastLabel()));
   }
 
-  public void enterBackup(BackupManifest backup) throws IOException {
+  public void recordBackup(BackupManifest backup) throws IOException {
     inventory.change(
-        next -> noteLabel(next.addBackups(backup.getId()), backup.getCut().getMillis()));
+        next -> raiseLastLabel(next.addBackups(backup.getId()), backup.getCut().getMillis()));
   }
 
   /**
    * Adds a segment to the inventory. From feature level 5 on, the write may be deferred; see {@link
    * #flushInventory}.
    */
-  public void enterSegment(SegmentName segment) throws IOException {
-    inventory.changeSoon(next -> {
+  public void recordSegment(SegmentName segment) throws IOException {
+    inventory.changeDeferred(next -> {
       StoredInventory.extend(next, segment.chain(), segment.last());
-      noteLabel(next, segment.lastCutMillis());
+      raiseLastLabel(next, segment.lastCutMillis());
     });
   }
 
@@ -376,9 +379,10 @@ public final class WriterSession implements AutoCloseable {
   }
 
   /** Removes backups and whole chains from the inventory, before they are deleted. */
-  void withdraw(Generation found, Set<String> backups, Set<String> chains) throws IOException {
+  void removeFromInventory(Generation contents, Set<String> backups, Set<String> chains)
+      throws IOException {
     inventory.change(next -> {
-      complete(next, found);
+      complete(next, contents);
       List<String> keptBackups =
           next.getBackupsList().stream().filter(id -> !backups.contains(id)).toList();
       List<ChainExtent> keptChains =
@@ -400,7 +404,12 @@ public final class WriterSession implements AutoCloseable {
     StoredInventory found = StoredInventory.read(archive.store(), other.name());
     InventoryWriter writer =
         new InventoryWriter(
-            archive.store(), held.lease()::check, clock, other.name(), found, found.inventory());
+            archive.store(),
+            targetLease.lease()::check,
+            clock,
+            other.name(),
+            found,
+            found.inventory());
     try {
       if (other.hasInventory()) {
         writer.change(next -> next.clearBackups().clearChains());
@@ -414,7 +423,7 @@ public final class WriterSession implements AutoCloseable {
    * Deletes another generation's inventory objects, as the last step of deleting that generation.
    */
   void deleteInventoryOf(Generation other) throws IOException {
-    for (Target.Listed object : archive.store().list(ObjectNames.inventories(other.name()))) {
+    for (Target.ObjectInfo object : archive.store().list(ObjectNames.inventories(other.name()))) {
       delete(object.name());
     }
     delete(ObjectNames.inventory(other.name()));
@@ -422,6 +431,6 @@ public final class WriterSession implements AutoCloseable {
 
   @Override
   public void close() {
-    held.lease().close();
+    targetLease.lease().close();
   }
 }

@@ -53,11 +53,10 @@ final class RollForwardTest {
   }
 
   private List<Long> gainedBy(long millis) throws IOException {
-    Detour detour = Detour.of(rig.archive, rig.archive.generations());
+    DamageFallback detour = DamageFallback.of(rig.archive, rig.archive.generations());
     RestorePoint cut = detour.choose(new RestoreGoal.Time(start + millis));
     RestorePoint point =
-        rig.archive.readThrough(
-            detour.rollForward(cut, start + millis, ByteString.copyFromUtf8("a/")));
+        rig.archive.verify(detour.rollForward(cut, start + millis, ByteString.copyFromUtf8("a/")));
     assertThat(point.notices()).isEmpty();
     return Stream.of(1, 2)
         .map(group ->
@@ -107,7 +106,7 @@ final class RollForwardTest {
     write(1, 3_000, TICK);
     write(1, -start, TICK);
     archive();
-    Detour detour = Detour.of(rig.archive, rig.archive.generations());
+    DamageFallback detour = DamageFallback.of(rig.archive, rig.archive.generations());
     RestorePoint cut = detour.choose(new RestoreGoal.Time(start + 2_000));
     assertThat(detour.rollForward(cut, start + 2_000, ByteString.EMPTY).cut().getMillis())
         .isEqualTo(start + 2_000);

@@ -42,7 +42,7 @@ final class RetriesTest {
                 return true;
               }
               now = now.plus(each);
-              throw new TargetException(Kind.PASSING, "no answer");
+              throw new TargetException(Kind.TRANSIENT, "no answer");
             });
   }
 

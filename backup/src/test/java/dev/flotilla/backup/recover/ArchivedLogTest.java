@@ -20,7 +20,7 @@ final class ArchivedLogTest {
     rig.rounds(6);
     rig.target.flipBit(rig.ownObject(rig.generation().backups().getLast()));
     RestorePoint end = rig.archive.choose(new RestoreGoal.End(), (String) null);
-    LogSource log = new ArchivedLog(rig.archive, end, false).of(1).orElseThrow();
+    LogSource log = new ArchivedLog(rig.archive, end, false).logOf(1).orElseThrow();
     Workspace workspace = Workspace.inMemory(ArchiveRig.disk());
     try (Replay group = log.replay(GroupSpec.getDefaultInstance(), workspace, ArchiveRig.SILENT)) {
       assertThat(group.machine().stateHash()).isEqualTo(rig.cluster.hashes().get(1));

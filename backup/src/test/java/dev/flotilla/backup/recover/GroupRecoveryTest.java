@@ -203,7 +203,7 @@ final class GroupRecoveryTest {
     assertThat(removedNodes()).containsExactly("n2", "n3", "n8", "n9");
 
     try (RecoveryPlan plan = nodes.plan(request("g1"))) {
-      plan.carryOut();
+      plan.execute();
     }
     assertThat(cluster.put("a", "1")).isPresent();
   }
@@ -276,7 +276,7 @@ final class GroupRecoveryTest {
     nodes.loseMajority(SOURCE, 0);
     try (RecoveryPlan plan = nodes.plan("g1", false)) {
       nodes.down.remove(2);
-      assertThatThrownBy(plan::carryOut).hasMessageContaining("n2 answers");
+      assertThatThrownBy(plan::execute).hasMessageContaining("n2 answers");
     }
     assertThat(nodes.changes).hasSize(6).allMatch(change -> change.matches("(seal|discard) .*"));
     assertThat(removedNodes()).isEmpty();
@@ -325,7 +325,7 @@ final class GroupRecoveryTest {
   void aDamagedCopyIsRefused() throws IOException {
     cluster.put("a", "1");
     nodes.loseMajority(SOURCE, 0);
-    ReplicaCopy copy = nodes.copy("host:1", SOURCE, false);
+    ReplicaCopy copy = nodes.copyReplica("host:1", SOURCE, false);
     LogPosition end = ReplicaCopies.endOf(copy);
     ReplicaCopy kept = new ReplicaCopies(nodes.disk(1)).keep(copy, end.getTerm(), end.getIndex());
     cluster.group(SOURCE).lagByNode.remove(1);
@@ -342,15 +342,15 @@ final class GroupRecoveryTest {
     NodeSpec node = state.nodes().get(2);
 
     meta.put(StateKeys.NODES + 2, node.toBuilder().setIncarnation(7).build().toByteString());
-    assertThatThrownBy(() -> ArchivedLog.requireHistory(archived, state, "/b", false))
+    assertThatThrownBy(() -> ArchivedLog.requireSameHistory(archived, state, "/b", false))
         .hasMessageContaining("know none of this cluster's disks");
-    ArchivedLog.requireHistory(archived, state, "/b", true);
+    ArchivedLog.requireSameHistory(archived, state, "/b", true);
 
     meta.put(StateKeys.NODES + 2, node.toByteString());
-    ArchivedLog.requireHistory(archived, state, "/b", false);
+    ArchivedLog.requireSameHistory(archived, state, "/b", false);
 
     meta.put(StateKeys.GENERATION, ByteString.copyFromUtf8("abc"));
-    assertThatThrownBy(() -> ArchivedLog.requireHistory(archived, state, "/b", true))
+    assertThatThrownBy(() -> ArchivedLog.requireSameHistory(archived, state, "/b", true))
         .hasMessageContaining("A restore lies between");
   }
 
@@ -382,7 +382,7 @@ final class GroupRecoveryTest {
     ArchiveRig rig = archiving();
     putRecordOf(rig);
     RestorePoint known = rig.archive.choose(new RestoreGoal.End(), (String) null);
-    new ArchivedLog(rig.archive, known, false).requireKnownTo(nodes);
+    new ArchivedLog(rig.archive, known, false).requireNotAheadOfCluster(nodes);
     rig.rounds(5);
     nodes.loseMajority(SOURCE, 0);
     assertThatThrownBy(() -> planWith(rig))

@@ -95,13 +95,13 @@ final class ModelGroup {
     byte[] frame =
         fromClient
             ? CommandFrame.encode(List.of(ByteString.copyFrom(command)))
-            : CommandFrame.encodeOwn(command);
+            : CommandFrame.encodeInternal(command);
     return append(EntryKind.COMMAND, frame, millis).getFirst();
   }
 
   private List<byte[]> append(EntryKind kind, byte[] payload, long millis) {
     log.add(new Entry(origin.index() + log.size() + 1, origin.term() + 1, kind, millis, payload));
-    return machine.apply(EntryPages.committed(List.of(log.getLast()))).getFirst();
+    return machine.apply(EntryPages.toCommittedEntries(List.of(log.getLast()))).getFirst();
   }
 
   private List<Entry> logOf(int node) {
@@ -151,8 +151,8 @@ final class ModelGroup {
             .setTerm(origin.term() + 1)
             .setCommitIndex(origin.index() + committed);
     try (StateMachine state = open(disk)) {
-      state.apply(EntryPages.committed(entries.subList(0, committed)));
-      AppliedPosition at = state.checkpoint(ReplicaCopies.stateOf(folder));
+      state.apply(EntryPages.toCommittedEntries(entries.subList(0, committed)));
+      AppliedPosition at = state.checkpoint(ReplicaCopies.stateDirectory(folder));
       copy.setState(LogPosition.newBuilder().setTerm(at.term()).setIndex(at.index()))
           .setStateHash(state.stateHash());
     }

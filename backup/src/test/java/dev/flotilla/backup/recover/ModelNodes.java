@@ -99,7 +99,7 @@ final class ModelNodes implements RecoveryPorts {
   /** Returns the plan and the result. */
   String recover(String group, boolean accept) throws IOException {
     try (RecoveryPlan plan = plan(group, accept)) {
-      return String.join("\n", plan.describe()) + "\n" + String.join("\n", plan.carryOut());
+      return String.join("\n", plan.describe()) + "\n" + String.join("\n", plan.execute());
     }
   }
 
@@ -166,40 +166,40 @@ final class ModelNodes implements RecoveryPorts {
             Math.max(Math.min(1, cluster.states.size() - 1), cluster.states.size() - 1 - lag));
     return Inspection.newBuilder()
         .setLayout(seen.copy().toProto())
-        .addAllKept(new ReplicaCopies(disk(nodeAt(address))).kept())
+        .addAllKept(new ReplicaCopies(disk(nodeAt(address))).listKept())
         .build();
   }
 
   @Override
-  public SlotReport slots(String address, int group) {
+  public SlotReport readSlots(String address, int group) {
     return ((KvStateMachine) cluster.group(group).machine).slotReport();
   }
 
   @Override
-  public ReplicaCopy copy(String address, int group, boolean stateOnly) throws IOException {
+  public ReplicaCopy copyReplica(String address, int group, boolean stateOnly) throws IOException {
     int node = nodeAt(address);
     return replicaOf(node, group).orElseThrow().copy(node, disk(node), ++numbers);
   }
 
   @Override
-  public ByteString read(String address, ReadCopyRequest request) throws IOException {
+  public ByteString readCopy(String address, ReadCopyRequest request) throws IOException {
     return new ReplicaCopies(disk(nodeAt(address)))
         .read(request.getFolder(), request.getFile(), request.getOffset());
   }
 
   @Override
-  public void drop(String address, String folder) throws IOException {
+  public void dropCopy(String address, String folder) throws IOException {
     new ReplicaCopies(disk(nodeAt(address))).drop(folder);
   }
 
   @Override
-  public ReplicaCopy stop(String address, ReplicaCopy read) throws IOException {
+  public ReplicaCopy stopReplica(String address, ReplicaCopy read) throws IOException {
     int node = nodeAt(address);
     change("keep " + node);
     LogPosition end = ReplicaCopies.endOf(read);
     ReplicaCopy kept =
         new ReplicaCopies(disk(node))
-            .keep(copy(address, read.getGroup(), false), end.getTerm(), end.getIndex());
+            .keep(copyReplica(address, read.getGroup(), false), end.getTerm(), end.getIndex());
     change("delete " + node);
     replicaOf(node, read.getGroup()).orElseThrow().lagByNode.remove(node);
     return kept;
@@ -254,7 +254,7 @@ final class ModelNodes implements RecoveryPorts {
     }
 
     @Override
-    public CompletableFuture<?> found(SeedId id) {
+    public CompletableFuture<?> bootstrap(SeedId id) {
       change("found " + node);
       if (replicaOf(node, id.getGroup()).isPresent()) {
         throw new AssertionError("n" + node + " still has a replica");

@@ -19,7 +19,7 @@ import dev.flotilla.control.move.Mover;
 import dev.flotilla.control.ring.Ring;
 import dev.flotilla.control.ring.RingGroup;
 import dev.flotilla.control.state.ClusterState;
-import dev.flotilla.control.state.Genesis;
+import dev.flotilla.control.state.InitialClusterState;
 import dev.flotilla.control.state.StateChange;
 import dev.flotilla.control.state.StateKeys;
 import dev.flotilla.control.state.StateStore;
@@ -104,8 +104,8 @@ final class RecoveryScene implements GroupCalls, StateStore {
             new GroupView(SOURCE, "g1", GroupKind.KV, members(SOURCE)),
             new GroupView(TARGET, "g2", GroupKind.KV, members(TARGET)),
             new GroupView(META, GroupView.META, GroupKind.MVCC, members(META)));
-    Genesis genesis =
-        new Genesis(
+    InitialClusterState genesis =
+        new InitialClusterState(
             new Layout("test", FIRST, views),
             RING,
             KvSettings.DEFAULT.toProto(),
@@ -119,7 +119,7 @@ final class RecoveryScene implements GroupCalls, StateStore {
       group.elect();
       groups.put(id, group);
     }
-    write(genesis.found());
+    write(genesis.bootstrapTransaction());
   }
 
   static List<Integer> nodesOf(int group) {
@@ -303,7 +303,7 @@ final class RecoveryScene implements GroupCalls, StateStore {
         .isTrue();
     for (int id : List.of(SOURCE, TARGET)) {
       KvStateMachine machine = (KvStateMachine) group(id).machine;
-      SlotClaims claims = SlotClaims.of(id, true, machine.slotReport());
+      ReportedSlots claims = ReportedSlots.of(id, true, machine.slotReport());
       assertThat(claims.owned().stream().allMatch(slot -> state().slots().groupOf(slot) == id))
           .as(scenario)
           .isTrue();

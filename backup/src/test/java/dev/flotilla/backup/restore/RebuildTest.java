@@ -147,7 +147,9 @@ final class RebuildTest {
         leases.add(grant(life.group(ETCD)));
       }
       for (int i = 0; i < first.size() && !numbers.isEmpty(); i++) {
-        assertThat(first.get(i)).isGreaterThan(numbers.getLast().get(i)).isLessThan(Floor.LIMIT);
+        assertThat(first.get(i))
+            .isGreaterThan(numbers.getLast().get(i))
+            .isLessThan(CounterFloor.LIMIT);
       }
       numbers.add(last);
     }

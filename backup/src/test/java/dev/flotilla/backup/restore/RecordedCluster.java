@@ -13,7 +13,7 @@ import dev.flotilla.client.routing.Layout;
 import dev.flotilla.control.ring.Ring;
 import dev.flotilla.control.ring.RingGroup;
 import dev.flotilla.control.state.ClusterState;
-import dev.flotilla.control.state.Genesis;
+import dev.flotilla.control.state.InitialClusterState;
 import dev.flotilla.kv.KvOptions;
 import dev.flotilla.kv.KvSettings;
 import dev.flotilla.kv.KvStateMachine;
@@ -48,7 +48,7 @@ final class RecordedCluster {
   }
 
   /** Two nodes, which have all groups. */
-  static Genesis genesis(int kvGroups) {
+  static InitialClusterState genesis(int kvGroups) {
     List<GroupView.Member> members =
         List.of(new GroupView.Member(1, "a:1"), new GroupView.Member(2, "b:1"));
     List<RingGroup> ring =
@@ -58,7 +58,7 @@ final class RecordedCluster {
         group -> views.add(new GroupView(group.id(), group.name(), GroupKind.KV, members)));
     views.add(new GroupView(ETCD, "etcd", GroupKind.MVCC, members));
     views.add(new GroupView(META, GroupView.META, GroupKind.MVCC, members));
-    return new Genesis(
+    return new InitialClusterState(
         new Layout("shop", Ring.table(ring, 1), views),
         ring,
         KvSettings.DEFAULT.toProto(),
@@ -68,7 +68,7 @@ final class RecordedCluster {
   }
 
   static RecordedCluster of(int kvGroups) throws IOException {
-    Genesis genesis = genesis(kvGroups);
+    InitialClusterState genesis = genesis(kvGroups);
     RecordedCluster cluster = new RecordedCluster(genesis.state());
     Workspace workspace = workspace();
     for (GroupLayout group : cluster.founded.groups().values()) {
@@ -83,7 +83,9 @@ final class RecordedCluster {
     }
     cluster
         .group(META)
-        .execute(Command.newBuilder().setTxn(genesis.found().toProto()), CommandResult.parser());
+        .execute(
+            Command.newBuilder().setTxn(genesis.bootstrapTransaction().toProto()),
+            CommandResult.parser());
     return cluster;
   }
 
@@ -167,7 +169,7 @@ final class RecordedCluster {
       for (var seed : built.seeds(workspace, "a test")) {
         int id = seed.seed().getGroup();
         var engine = workspace.newEngine("running/" + id);
-        engine.install(seed.folder());
+        engine.install(seed.directory());
         RecordedGroup group =
             new RecordedGroup(
                 Objects.requireNonNull(cluster.founded.groups().get(id)),

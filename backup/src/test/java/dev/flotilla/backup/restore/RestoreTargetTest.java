@@ -7,10 +7,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.flotilla.backup.progress.ProgressMeter;
 import dev.flotilla.backup.replay.Workspace;
-import dev.flotilla.backup.seed.FounderException;
-import dev.flotilla.backup.seed.Founders;
+import dev.flotilla.backup.seed.SeedDistributor;
 import dev.flotilla.backup.seed.SeedFiles;
 import dev.flotilla.backup.seed.SeedNode;
+import dev.flotilla.backup.seed.SeedNodeException;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.restore.v1.Seed;
@@ -122,14 +122,14 @@ final class RestoreTargetTest {
     }
 
     @Override
-    public CompletableFuture<?> found(SeedId wanted) {
+    public CompletableFuture<?> bootstrap(SeedId wanted) {
       return change(() -> {
         for (Seed seed : seeds.list().getSealedList()) {
-          if (Seeds.is(seed, wanted)) {
+          if (Seeds.matches(seed, wanted)) {
             assertThat(firstIndexes.put(seed.getGroup(), seed.getIndex())).isNull();
             generation = seed.getGeneration();
             foundingOrder.add(seed.getGroup());
-            Seeds.decide(disk, seed.getGroup());
+            Seeds.commit(disk, seed.getGroup());
             Seeds.finish(disk, seed.getGroup());
           }
         }
@@ -144,10 +144,10 @@ final class RestoreTargetTest {
 
   private void restore(List<SeedFiles> built) throws IOException {
     RestoreTarget target =
-        new RestoreTarget(new Founders(Map.of(1, nodes.get(0), 2, nodes.get(1))), FOUNDED);
-    Optional<List<Seed>> left = target.interrupted();
+        new RestoreTarget(new SeedDistributor(Map.of(1, nodes.get(0), 2, nodes.get(1))), FOUNDED);
+    Optional<List<Seed>> left = target.findPendingSeeds();
     List<Seed> seeds = left.isPresent() ? left.get() : target.stage(built, ProgressMeter.silent());
-    target.found(seeds);
+    target.bootstrap(seeds);
     target.finish(seeds);
   }
 
@@ -159,7 +159,7 @@ final class RestoreTargetTest {
     try {
       restore(FIRST);
       return true;
-    } catch (FounderException _) {
+    } catch (SeedNodeException _) {
       return false;
     } finally {
       callsLeft = Integer.MAX_VALUE;

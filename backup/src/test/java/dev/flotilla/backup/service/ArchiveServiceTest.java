@@ -174,7 +174,7 @@ final class ArchiveServiceTest {
     rig.rounds(5);
     RestorePoint point = rig.archive.choose(new RestoreGoal.NewestCut(), (String) null);
     rig.rounds(22);
-    assertThat(rig.target.names()).doesNotContain(point.segments().getLast().name().object());
+    assertThat(rig.target.names()).doesNotContain(point.segments().getLast().name().objectName());
     try (ReplayedGroups groups =
         ReplayedGroups.of(
             rig.archive, point, Workspace.inMemory(ArchiveRig.disk()), ArchiveRig.SILENT)) {

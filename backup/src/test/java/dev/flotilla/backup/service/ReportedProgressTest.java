@@ -84,7 +84,7 @@ final class ReportedProgressTest {
           throw new IllegalStateException("a bug");
         };
 
-    assertThat(tasks.getFirst().stepDespiteBugs()).isPositive();
+    assertThat(tasks.getFirst().stepCatchingUnchecked()).isPositive();
     assertThat(rig.log).singleElement().asString().contains("IllegalStateException: a bug");
 
     rig.spool.beforeWrite = () -> {};

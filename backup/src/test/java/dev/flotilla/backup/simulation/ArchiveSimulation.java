@@ -218,7 +218,9 @@ final class ArchiveSimulation {
 
   private void prune(Duration keep) {
     stopService();
-    write(keep, () -> noteIf(!rig.prune(keep).spared().isEmpty(), Situation.OLD_BACKUP_SPARED));
+    write(
+        keep,
+        () -> noteIf(!rig.prune(keep).keptAsFallback().isEmpty(), Situation.OLD_BACKUP_SPARED));
   }
 
   /** Drops what this part of an object's name stands for. */

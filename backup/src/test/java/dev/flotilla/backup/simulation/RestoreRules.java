@@ -3,7 +3,7 @@ package dev.flotilla.backup.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.backup.archive.CutTimes;
-import dev.flotilla.backup.archive.Detour;
+import dev.flotilla.backup.archive.DamageFallback;
 import dev.flotilla.backup.archive.Generation;
 import dev.flotilla.backup.archive.ManifestObjects;
 import dev.flotilla.backup.archive.RestorableRange;
@@ -140,7 +140,7 @@ final class RestoreRules {
       throws IOException {
     long label;
     try {
-      label = Detour.forecast(rig.archive, generations).cut().getMillis();
+      label = DamageFallback.previewNewest(rig.archive, generations).cut().getMillis();
     } catch (ArchiveException e) {
       assertThat(restored).as("%s foresees a refusal: %s", command, e.getMessage()).isEmpty();
       return;

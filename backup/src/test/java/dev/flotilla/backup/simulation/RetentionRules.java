@@ -33,7 +33,7 @@ final class RetentionRules {
 
   private static List<String> manifests(FaultyTarget target) {
     return target.objects.list("").stream()
-        .map(Target.Listed::name)
+        .map(Target.ObjectInfo::name)
         .filter(name -> name.matches(".*/backups/[0-9-]+"))
         .toList();
   }

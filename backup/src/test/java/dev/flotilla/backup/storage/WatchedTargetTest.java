@@ -60,7 +60,7 @@ final class WatchedTargetTest {
     assertThat(rig.spool.names()).hasSize(15);
     assertThat(rig.cluster.reported().getRestorableMillis()).isEqualTo(restorable);
 
-    for (Target.Listed object : disk.list("")) {
+    for (Target.ObjectInfo object : disk.list("")) {
       rig.target.objects.put(object.name(), disk.get(object.name()).orElseThrow());
     }
     rounds(service, 3);

@@ -55,10 +55,10 @@ final class ObjectUploadTest {
     }
 
     @Override
-    public List<Listed> list(String folder) throws IOException {
+    public List<ObjectInfo> list(String folder) throws IOException {
       return rig.target.list(folder).stream()
-          .map(
-              it -> new Listed(it.name(), it.size(), archived.contains(it.name()) ? "GLACIER" : ""))
+          .map(it ->
+              new ObjectInfo(it.name(), it.size(), archived.contains(it.name()) ? "GLACIER" : ""))
           .toList();
     }
 

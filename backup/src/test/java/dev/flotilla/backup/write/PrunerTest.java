@@ -109,8 +109,8 @@ final class PrunerTest {
     SegmentName merged =
         rig.generation().chains().firstEntry().getValue().segments().getFirst().name();
     assertThat(merged.last()).isEqualTo(4);
-    rig.target.flipBit(merged.object());
-    assertThatThrownBy(() -> rig.prune(DAY)).hasMessageContaining(merged.object());
+    rig.target.flipBit(merged.objectName());
+    assertThatThrownBy(() -> rig.prune(DAY)).hasMessageContaining(merged.objectName());
     assertThat(rig.cuts()).isEqualTo(cuts);
     rig.assertIntact();
   }

@@ -19,7 +19,7 @@ import dev.flotilla.bench.testbed.Deployment;
 import dev.flotilla.bench.testbed.Scale;
 import dev.flotilla.bench.testbed.Testbed;
 import dev.flotilla.bench.testbed.Timing;
-import dev.flotilla.bench.testbed.Turns;
+import dev.flotilla.bench.testbed.TrialRunner;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -78,7 +78,7 @@ public final class BeyondBenchmark extends Benchmark {
       paramLabel = "FOLDER",
       description =
           "Saves the loaded cluster there, or starts from the one that a run with the same sizes and ports has saved. Must be on the checkout's file system.")
-  private @Nullable Path loaded;
+  private @Nullable Path savedCluster;
 
   public BeyondBenchmark(BenchWorkspace workspace) {
     super(workspace, 23_080);
@@ -86,7 +86,7 @@ public final class BeyondBenchmark extends Benchmark {
   }
 
   @Override
-  protected Scale plan() {
+  protected Scale validateOptions() {
     require(times > 0 && times <= 1_000, "--times: above 0, and at most 1,000");
     require(rate >= 100, "--rate: at least 100");
     require(against == null, "--against: this benchmark measures one build");
@@ -94,7 +94,7 @@ public final class BeyondBenchmark extends Benchmark {
   }
 
   @Override
-  protected Map<String, Starter> programs() {
+  protected Map<String, Starter> comparedSystems() {
     return parts.contains(Part.COMPARE)
         ? Map.of("Kvrocks", new RedisServers.Kvrocks(kvrocksProgram()))
         : Map.of();
@@ -105,15 +105,16 @@ public final class BeyondBenchmark extends Benchmark {
     return run(builds, this::runParts);
   }
 
-  private void runParts(Testbed testbed, Turns turns) throws IOException, InterruptedException {
+  private void runParts(Testbed testbed, TrialRunner runner)
+      throws IOException, InterruptedException {
     SlotData data = new SlotData((long) (times * memoryBytes()));
-    CappedCluster cluster = load(testbed, turns, data);
+    CappedCluster cluster = load(testbed, runner, data);
     List<String> violations = new ArrayList<>();
-    if (parts.contains(Part.COMPARE) && !compare(testbed, turns, cluster, data)) {
+    if (parts.contains(Part.COMPARE) && !compare(testbed, runner, cluster, data)) {
       violations.add("requests have failed in the comparison");
     }
     if (parts.contains(Part.MAINTENANCE)) {
-      Path scratch = testbed.processes("backups").directory();
+      Path scratch = testbed.newProcesses("backups").directory();
       Path backups = scratch.resolve("backups");
       try (SteadyLoad warmUp = new SteadyLoad(data, cluster.redisPort(), testbed.log)) {
         warmUp.start(rate);
@@ -123,11 +124,11 @@ public final class BeyondBenchmark extends Benchmark {
       try (SteadyLoad load = new SteadyLoad(data, cluster.redisPort(), testbed.log)) {
         load.start(rate);
         violations.addAll(
-            new MaintenanceRun(cluster, load, turns, testbed.log, Timing.duration(duration))
+            new MaintenanceRun(cluster, load, runner, testbed.log, Timing.duration(duration))
                 .run(backups));
       }
       cluster.discard();
-      turns.add(
+      runner.add(
           Experiment.BEYOND_LOADING,
           1,
           Subject.FLOTILLA,
@@ -139,18 +140,19 @@ public final class BeyondBenchmark extends Benchmark {
     }
   }
 
-  private CappedCluster load(Testbed testbed, Turns turns, SlotData data)
+  private CappedCluster load(Testbed testbed, TrialRunner runner, SlotData data)
       throws IOException, InterruptedException {
     CappedCluster cluster = new CappedCluster(testbed, memoryBytes());
-    if (loaded != null && Files.exists(loaded)) {
-      cluster.startFrom(loaded);
+    if (savedCluster != null && Files.exists(savedCluster)) {
+      cluster.startFrom(savedCluster);
     } else {
       cluster.startEmpty(true);
       cluster.awaitReady();
       testbed.log.print("loading %,d keys", data.keys());
-      turns.add(Experiment.BEYOND_LOADING, 1, Subject.FLOTILLA, "", data.load(cluster.redisPort()));
-      if (loaded != null) {
-        cluster.saveTo(loaded);
+      runner.add(
+          Experiment.BEYOND_LOADING, 1, Subject.FLOTILLA, "", data.load(cluster.redisPort()));
+      if (savedCluster != null) {
+        cluster.saveTo(savedCluster);
       }
     }
     requireKeys(cluster, data);
@@ -172,14 +174,14 @@ public final class BeyondBenchmark extends Benchmark {
    * Compares GET and SET throughput with Kvrocks, and returns whether all requests to Flotilla
    * succeeded.
    */
-  private boolean compare(Testbed testbed, Turns turns, CappedCluster cluster, SlotData data)
+  private boolean compare(Testbed testbed, TrialRunner runner, CappedCluster cluster, SlotData data)
       throws IOException, InterruptedException {
     List<Server> servers = new ArrayList<>();
-    startKvrocks(testbed, turns, data).ifPresent(servers::add);
+    startKvrocks(testbed, runner, data).ifPresent(servers::add);
     servers.add(new Server(Subject.FLOTILLA, cluster.redisPort(), cluster.pids()));
     long failures = 0;
     for (Experiment experiment : List.of(Experiment.SIZE_READS, Experiment.SIZE_WRITES)) {
-      List<Turns.Entrant> entrants = new ArrayList<>();
+      List<TrialRunner.Candidate> candidates = new ArrayList<>();
       for (Server server : servers) {
         CommandLoop loop =
             new CommandLoop(
@@ -191,12 +193,12 @@ public final class BeyondBenchmark extends Benchmark {
         if (server.subject() == Subject.FLOTILLA) {
           failures += loop.run(0, timing.warmup).failures();
         }
-        entrants.add(
-            new Turns.Entrant(
+        candidates.add(
+            new TrialRunner.Candidate(
                 server.subject(), "", server.pids(), seconds -> loop.run(1, seconds)));
       }
       failures +=
-          turns.measure(experiment, timing.wholeSeconds(), entrants).stream()
+          runner.measure(experiment, timing.wholeSeconds(), candidates).stream()
               .filter(sample -> sample.subject() == Subject.FLOTILLA)
               .mapToLong(Sample::failures)
               .sum();
@@ -213,12 +215,12 @@ public final class BeyondBenchmark extends Benchmark {
    * fractions of the memory limit, which their defaults would exceed. WAL archiving is disabled,
    * because there are no replicas.
    */
-  private Optional<Server> startKvrocks(Testbed testbed, Turns turns, SlotData data)
+  private Optional<Server> startKvrocks(Testbed testbed, TrialRunner runner, SlotData data)
       throws IOException, InterruptedException {
     Starter starter =
         new RedisServers.Kvrocks(
             kvrocksProgram(),
-            testbed.limits.limitMemory(memoryBytes(), List.of()),
+            testbed.cgroups.limitMemory(memoryBytes(), List.of()),
             List.of(
                 "--rocksdb.wal_ttl_seconds",
                 "0",
@@ -235,7 +237,7 @@ public final class BeyondBenchmark extends Benchmark {
     }
     Deployment kvrocks = testbed.start(Testbed.Kind.KVROCKS, starter);
     int port = SystemDrivers.address(kvrocks.address()).getPort();
-    turns.add(Experiment.BEYOND_LOADING, 1, Subject.KVROCKS, "", data.load(port));
+    runner.add(Experiment.BEYOND_LOADING, 1, Subject.KVROCKS, "", data.load(port));
     ProcessUsage.awaitQuiet(() -> ProcessUsage.of(kvrocks.pids()), Duration.ofMinutes(5));
     return Optional.of(new Server(Subject.KVROCKS, port, kvrocks.pids()));
   }

@@ -25,13 +25,13 @@ import java.util.stream.IntStream;
 final class CappedCluster {
   private static final int NODES = 3;
   private static final int BALANCER = 0;
-  private static final Duration COMMAND_LIMIT = Duration.ofHours(12);
+  private static final Duration COMMAND_TIMEOUT = Duration.ofHours(12);
 
   private final Testbed testbed;
   private final Processes processes;
   private final long memoryBytes;
-  private final Path folder;
-  private final Path file;
+  private final Path dataDirectory;
+  private final Path clusterFile;
 
   /**
    * Two addresses per process: the HTTP address, followed by a node's gRPC address or the
@@ -48,17 +48,17 @@ final class CappedCluster {
   CappedCluster(Testbed testbed, long memoryBytes) throws IOException {
     this.testbed = testbed;
     this.memoryBytes = memoryBytes;
-    processes = testbed.processes("beyond");
-    folder = processes.directory().resolve("data");
-    file = folder.resolve("cluster.yaml");
+    processes = testbed.newProcesses("beyond");
+    dataDirectory = processes.directory().resolve("data");
+    clusterFile = dataDirectory.resolve("cluster.yaml");
     addresses = Loopback.addresses(testbed.environment.basePort(), 2 * (NODES + 2));
   }
 
   /** Starts with empty disks. Without {@code bootstrap}, the nodes wait for a restore. */
   void startEmpty(boolean bootstrap) throws IOException, InterruptedException {
-    Files.createDirectory(folder);
+    Files.createDirectory(dataDirectory);
     Files.writeString(
-        file,
+        clusterFile,
         """
         cluster: beyond
         bootstrap: %s
@@ -69,20 +69,21 @@ final class CappedCluster {
             .formatted(
                 bootstrap,
                 http(BALANCER),
-                service(BALANCER),
-                list(n -> "{name: g%d, nodes: [%s]}".formatted(n, list(CappedCluster::name))),
-                list(n ->
+                serviceAddress(BALANCER),
+                joinForNodes(n ->
+                    "{name: g%d, nodes: [%s]}".formatted(n, joinForNodes(CappedCluster::name))),
+                joinForNodes(n ->
                     "{name: %s, grpc: \"%s\", http: \"%s\"}"
-                        .formatted(name(n), service(n), http(n)))));
+                        .formatted(name(n), serviceAddress(n), http(n)))));
     startAll();
   }
 
-  private static String list(IntFunction<String> item) {
+  private static String joinForNodes(IntFunction<String> item) {
     return IntStream.rangeClosed(1, NODES).mapToObj(item).collect(Collectors.joining(", "));
   }
 
   void startFrom(Path saved) throws IOException, InterruptedException {
-    DataFolders.copy(saved, folder);
+    DataDirectories.copy(saved, dataDirectory);
     startAll();
   }
 
@@ -92,7 +93,7 @@ final class CappedCluster {
       process.destroyForcibly().waitFor();
     }
     running.clear();
-    DataFolders.copy(folder, saved);
+    DataDirectories.copy(dataDirectory, saved);
     startAll();
   }
 
@@ -102,17 +103,17 @@ final class CappedCluster {
     }
     start(BALANCER, "balancer");
     for (int node : running.keySet()) {
-      await(name(node) + " serves", () -> node == BALANCER || serves(node));
+      await(name(node) + " serves", () -> node == BALANCER || isServing(node));
     }
   }
 
-  private boolean serves(int node) throws IOException {
-    return Files.readString(processes.log(name(node))).contains(" serves: ");
+  private boolean isServing(int node) throws IOException {
+    return Files.readString(processes.logFile(name(node))).contains(" serves: ");
   }
 
   private void start(int node, String... arguments) throws IOException {
-    List<String> command = testbed.limits.limitMemory(memoryBytes, flotilla(arguments));
-    running.put(node, processes.start(name(node), command, testbed.variables()));
+    List<String> command = testbed.cgroups.limitMemory(memoryBytes, flotilla(arguments));
+    running.put(node, processes.start(name(node), command, testbed.serverVariables()));
   }
 
   void awaitReady() throws IOException, InterruptedException {
@@ -121,10 +122,10 @@ final class CappedCluster {
     }
   }
 
-  private void await(String what, Await.Condition condition)
+  private void await(String description, Await.Condition condition)
       throws IOException, InterruptedException {
     Await.until(
-        what,
+        description,
         () -> {
           checkAlive();
           return condition.holds();
@@ -137,23 +138,23 @@ final class CappedCluster {
    */
   void replaceNode() throws IOException, InterruptedException {
     int added = NODES + 1;
-    start(added, "node", name(added), "--grpc=" + service(added), "--http=" + http(added));
+    start(added, "node", name(added), "--grpc=" + serviceAddress(added), "--http=" + http(added));
     await(
         "the new node is registered",
-        () -> serves(added) && command("nodes").contains(name(added)));
+        () -> isServing(added) && command("nodes").contains(name(added)));
     Objects.requireNonNull(running.remove(NODES)).destroyForcibly().waitFor();
-    Processes.deleteTree(folder.resolve(name(NODES)));
+    Processes.deleteTree(dataDirectory.resolve(name(NODES)));
     command("nodes", "remove", name(NODES));
   }
 
   /** Runs a {@code flotilla} CLI command against this cluster, and returns the output. */
   String command(String... arguments) throws IOException, InterruptedException {
-    return processes.run(arguments[0], flotilla(arguments), Map.of(), COMMAND_LIMIT);
+    return processes.run(arguments[0], flotilla(arguments), Map.of(), COMMAND_TIMEOUT);
   }
 
   private List<String> flotilla(String... arguments) {
     List<String> command = testbed.environment.flotilla(arguments);
-    command.add("--cluster=" + file);
+    command.add("--cluster=" + clusterFile);
     return command;
   }
 
@@ -174,7 +175,7 @@ final class CappedCluster {
   long diskBytes() throws IOException {
     long largest = 0;
     for (int node : running.keySet()) {
-      largest = Math.max(largest, DataFolders.bytes(folder.resolve(name(node))));
+      largest = Math.max(largest, DataDirectories.bytes(dataDirectory.resolve(name(node))));
     }
     return largest;
   }
@@ -185,7 +186,7 @@ final class CappedCluster {
   }
 
   int redisPort() {
-    return SystemDrivers.address(service(BALANCER)).getPort();
+    return SystemDrivers.address(serviceAddress(BALANCER)).getPort();
   }
 
   void discard() throws IOException {
@@ -200,7 +201,7 @@ final class CappedCluster {
     return addresses.get(2 * node);
   }
 
-  private String service(int node) {
+  private String serviceAddress(int node) {
     return addresses.get(2 * node + 1);
   }
 }

@@ -5,7 +5,7 @@ import dev.flotilla.bench.report.Experiment;
 import dev.flotilla.bench.report.Subject;
 import dev.flotilla.bench.server.ProcessUsage;
 import dev.flotilla.bench.testbed.RunLog;
-import dev.flotilla.bench.testbed.Turns;
+import dev.flotilla.bench.testbed.TrialRunner;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -35,17 +35,18 @@ final class MaintenanceRun {
 
   private final CappedCluster cluster;
   private final SteadyLoad load;
-  private final Turns turns;
+  private final TrialRunner runner;
   private final RunLog log;
   private final Duration length;
   private final List<Long> diskBytes = new ArrayList<>();
   private long nextSampleNanos;
 
   /** Creates a run. The load must already be running. */
-  MaintenanceRun(CappedCluster cluster, SteadyLoad load, Turns turns, RunLog log, Duration length) {
+  MaintenanceRun(
+      CappedCluster cluster, SteadyLoad load, TrialRunner runner, RunLog log, Duration length) {
     this.cluster = cluster;
     this.load = load;
-    this.turns = turns;
+    this.runner = runner;
     this.log = log;
     this.length = length;
   }
@@ -61,9 +62,9 @@ final class MaintenanceRun {
     phase("a group is added", () -> cluster.command("groups", "add", "g4"));
     // Evaluate disk usage only after the maintenance, whose peaks would hide steady growth.
     Duration elapsed = Duration.ofNanos(System.nanoTime() - startNanos);
-    Duration left = Collections.max(List.of(length.minus(elapsed), elapsed.dividedBy(3)));
+    Duration remaining = Collections.max(List.of(length.minus(elapsed), elapsed.dividedBy(3)));
     diskBytes.clear();
-    phase("after", () -> Thread.sleep(left));
+    phase("after", () -> Thread.sleep(remaining));
     load.close();
     cluster.command("verify");
     List<String> violations = new ArrayList<>();
@@ -79,31 +80,32 @@ final class MaintenanceRun {
   private void phase(String name, Activity activity) throws IOException, InterruptedException {
     Map<Long, ProcessUsage> before =
         cluster.pids().stream().collect(Collectors.toMap(pid -> pid, pid -> ProcessUsage.of(pid)));
-    long peakDiskBytes = watch(activity);
+    long peakDiskBytes = runMonitored(activity);
     List<ProcessUsage> used =
         cluster.pids().stream()
             .map(pid -> ProcessUsage.of(pid).since(before.getOrDefault(pid, ProcessUsage.NONE)))
             .toList();
     ProcessUsage balancer = used.getFirst();
     ProcessUsage nodes = used.stream().skip(1).reduce(ProcessUsage.NONE, ProcessUsage::plus);
-    Reading seen = load.take();
-    turns.add(
+    Reading reading = load.intervalReading();
+    runner.add(
         Experiment.BEYOND_MAINTENANCE,
         1,
         Subject.FLOTILLA,
         name,
-        seen.with("a node's disk, MiB", peakDiskBytes / MIB)
-            .with("a node's memory, MiB", nodes.peakBytes() / MIB)
-            .with("all nodes' cores", nodes.cpuNanos() / 1e9 / seen.seconds())
-            .with("all nodes' writes, MiB/s", nodes.writtenBytes() / MIB / seen.seconds())
-            .with("balancer's memory, MiB", balancer.peakBytes() / MIB)
-            .with("balancer's cores", balancer.cpuNanos() / 1e9 / seen.seconds()));
+        reading
+            .withDetail("a node's disk, MiB", peakDiskBytes / MIB)
+            .withDetail("a node's memory, MiB", nodes.peakBytes() / MIB)
+            .withDetail("all nodes' cores", nodes.cpuNanos() / 1e9 / reading.seconds())
+            .withDetail("all nodes' writes, MiB/s", nodes.writtenBytes() / MIB / reading.seconds())
+            .withDetail("balancer's memory, MiB", balancer.peakBytes() / MIB)
+            .withDetail("balancer's cores", balancer.cpuNanos() / 1e9 / reading.seconds()));
   }
 
   /**
    * Runs the activity while monitoring the processes, and returns the peak disk usage of any node.
    */
-  private long watch(Activity activity) throws IOException, InterruptedException {
+  private long runMonitored(Activity activity) throws IOException, InterruptedException {
     FutureTask<Boolean> task =
         new FutureTask<>(() -> {
           activity.run();

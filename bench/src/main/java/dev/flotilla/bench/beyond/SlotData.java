@@ -32,7 +32,7 @@ final class SlotData {
   private static final int HASHES_PER_BATCH = 32;
   private static final int LOADERS = 6;
   private static final int MAX_ATTEMPTS = 20;
-  private static final Duration PAUSE = Duration.ofMillis(500);
+  private static final Duration RETRY_DELAY = Duration.ofMillis(500);
 
   /**
    * A hash tag for each slot. The tags keep each batch of the initial load in one slot, which
@@ -60,19 +60,19 @@ final class SlotData {
     return (1L + STRINGS_PER_HASH) * hashesPerSlot * Slots.COUNT;
   }
 
-  String anyString(SplittableRandom random) {
-    return string(random.nextInt(Slots.COUNT), random.nextInt(STRINGS_PER_HASH * hashesPerSlot));
+  String randomStringKey(SplittableRandom random) {
+    return stringKey(random.nextInt(Slots.COUNT), random.nextInt(STRINGS_PER_HASH * hashesPerSlot));
   }
 
-  String anyHash(SplittableRandom random) {
-    return hash(random.nextInt(Slots.COUNT), random.nextInt(hashesPerSlot));
+  String randomHashKey(SplittableRandom random) {
+    return hashKey(random.nextInt(Slots.COUNT), random.nextInt(hashesPerSlot));
   }
 
-  private String string(int slot, int number) {
+  private String stringKey(int slot, int number) {
     return tags[slot] + "string:" + number;
   }
 
-  private String hash(int slot, int number) {
+  private String hashKey(int slot, int number) {
     return tags[slot] + "hash:" + number;
   }
 
@@ -88,12 +88,14 @@ final class SlotData {
   }
 
   LoadOperation get(SplittableRandom random) {
-    return new LoadOperation.Get(anyString(random).getBytes(ISO_8859_1), new byte[0], VALUE_BYTES);
+    return new LoadOperation.Get(
+        randomStringKey(random).getBytes(ISO_8859_1), new byte[0], VALUE_BYTES);
   }
 
   LoadOperation set(SplittableRandom random) {
     return new LoadOperation.Set(
-        anyString(random).getBytes(ISO_8859_1), value(random, VALUE_BYTES).getBytes(ISO_8859_1));
+        randomStringKey(random).getBytes(ISO_8859_1),
+        value(random, VALUE_BYTES).getBytes(ISO_8859_1));
   }
 
   /** Writes all keys to the server at this port, slot by slot. */
@@ -138,9 +140,9 @@ final class SlotData {
         hash++) {
       for (int i = 0; i < STRINGS_PER_HASH; i++) {
         Collections.addAll(
-            mset, string(slot, hash * STRINGS_PER_HASH + i), value(random, VALUE_BYTES));
+            mset, stringKey(slot, hash * STRINGS_PER_HASH + i), value(random, VALUE_BYTES));
       }
-      List<String> hset = new ArrayList<>(List.of("HSET", hash(slot, hash)));
+      List<String> hset = new ArrayList<>(List.of("HSET", hashKey(slot, hash)));
       for (int i = 0; i < FIELDS; i++) {
         Collections.addAll(hset, field(i), value(random, FIELD_BYTES));
       }
@@ -156,12 +158,12 @@ final class SlotData {
     for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
       connection.sendAll(batch);
       for (var _ : batch) {
-        reply = connection.reply();
+        reply = connection.readReply();
       }
       if (reply.matches("OK[ 0-9]+")) {
         return;
       }
-      Thread.sleep(PAUSE);
+      Thread.sleep(RETRY_DELAY);
     }
     throw new IOException("a batch was refused: " + reply);
   }

@@ -32,7 +32,7 @@ final class SteadyLoad implements AutoCloseable {
    */
   private static final int HASH_REPLY_BYTES = SlotData.VALUE_BYTES + SlotData.FIELDS - 1;
 
-  private enum Step {
+  private enum CommandKind {
     GET,
     HVALS,
     SET,
@@ -42,22 +42,22 @@ final class SteadyLoad implements AutoCloseable {
     POP
   }
 
-  private static final List<Step> MIX =
+  private static final List<CommandKind> MIX =
       List.of(
-          Step.GET,
-          Step.SET,
-          Step.GET,
-          Step.PUSH,
-          Step.HVALS,
-          Step.SET_WITH_TTL,
-          Step.GET,
-          Step.HSET,
-          Step.GET,
-          Step.POP);
+          CommandKind.GET,
+          CommandKind.SET,
+          CommandKind.GET,
+          CommandKind.PUSH,
+          CommandKind.HVALS,
+          CommandKind.SET_WITH_TTL,
+          CommandKind.GET,
+          CommandKind.HSET,
+          CommandKind.GET,
+          CommandKind.POP);
 
-  private record Exchange(Predicate<String> isRight, List<String> command) {
-    Exchange(Predicate<String> isRight, String... command) {
-      this(isRight, List.of(command));
+  private record CheckedCommand(Predicate<String> isExpectedReply, List<String> command) {
+    CheckedCommand(Predicate<String> isExpectedReply, String... command) {
+      this(isExpectedReply, List.of(command));
     }
   }
 
@@ -65,11 +65,11 @@ final class SteadyLoad implements AutoCloseable {
   private final int port;
   private final RunLog log;
   private final ExecutorService threads = Executors.newFixedThreadPool(CONNECTIONS);
-  private final Recorder micros = new Recorder(3);
+  private final Recorder latencyMicros = new Recorder(3);
   private final AtomicLong failures = new AtomicLong();
   private volatile boolean stopped;
-  private long takenNanos;
-  private long takenFailures;
+  private long intervalStartNanos;
+  private long reportedFailures;
 
   SteadyLoad(SlotData data, int port, RunLog log) {
     this.data = data;
@@ -80,33 +80,33 @@ final class SteadyLoad implements AutoCloseable {
   void start(int perSecond) throws IOException, InterruptedException {
     SplittableRandom random = new SplittableRandom();
     try (BulkCommands bulk = new BulkCommands(port)) {
-      bulk.each(List.of("LPUSH", QUEUE), QUEUE_BACKLOG, _ -> List.of(value(random)));
+      bulk.sendChunked(List.of("LPUSH", QUEUE), QUEUE_BACKLOG, _ -> List.of(value(random)));
     }
     long startNanos = System.nanoTime();
-    takenNanos = startNanos;
+    intervalStartNanos = startNanos;
     for (int i = 0; i < CONNECTIONS; i++) {
       int client = i;
-      SplittableRandom own = random.split();
-      threads.execute(
-          () -> send(client, startNanos, 1_000_000_000L * CONNECTIONS / perSecond, own));
+      SplittableRandom clientRandom = random.split();
+      threads.execute(() ->
+          runClient(client, startNanos, 1_000_000_000L * CONNECTIONS / perSecond, clientRandom));
     }
   }
 
   /** Returns the throughput, latencies and failures since the previous call. */
-  Reading take() {
-    Histogram seen = micros.getIntervalHistogram();
-    long nanos = System.nanoTime() - takenNanos;
-    long failed = failures.get() - takenFailures;
-    takenNanos += nanos;
-    takenFailures += failed;
+  Reading intervalReading() {
+    Histogram latencies = latencyMicros.getIntervalHistogram();
+    long nanos = System.nanoTime() - intervalStartNanos;
+    long failed = failures.get() - reportedFailures;
+    intervalStartNanos += nanos;
+    reportedFailures += failed;
     return new Reading(
-            seen.getTotalCount() * 1e9 / nanos,
+            latencies.getTotalCount() * 1e9 / nanos,
             nanos / 1e9,
             0,
-            seen.getValueAtPercentile(50) / 1e3,
-            seen.getValueAtPercentile(99) / 1e3,
+            latencies.getValueAtPercentile(50) / 1e3,
+            latencies.getValueAtPercentile(99) / 1e3,
             failed)
-        .with("slowest, ms", seen.getMaxValue() / 1e3);
+        .withDetail("slowest, ms", latencies.getMaxValue() / 1e3);
   }
 
   long failures() {
@@ -117,50 +117,53 @@ final class SteadyLoad implements AutoCloseable {
    * Runs one client's loop. All clients share the same schedule, so their commands arrive in
    * bursts.
    */
-  private void send(int client, long startNanos, long gapNanos, SplittableRandom random) {
+  private void runClient(int client, long startNanos, long gapNanos, SplittableRandom random) {
     try (RespConnection connection = new RespConnection(port)) {
       for (long count = 0; !stopped; count++) {
         long dueNanos = startNanos + count * gapNanos;
         TimeUnit.NANOSECONDS.sleep(dueNanos - System.nanoTime());
-        Exchange exchange = exchange(MIX.get((int) ((client + count) % MIX.size())), random);
-        String reply = connection.call(exchange.command());
-        if (exchange.isRight().test(reply)) {
-          micros.recordValue(Math.max(0, System.nanoTime() - dueNanos) / 1_000);
+        CheckedCommand checked = newCommand(MIX.get((int) ((client + count) % MIX.size())), random);
+        String reply = connection.call(checked.command());
+        if (checked.isExpectedReply().test(reply)) {
+          latencyMicros.recordValue(Math.max(0, System.nanoTime() - dueNanos) / 1_000);
         } else {
-          failed(exchange.command().getFirst() + " got: " + reply);
+          recordFailure(checked.command().getFirst() + " got: " + reply);
         }
       }
     } catch (IOException | RuntimeException e) {
-      failed("a client has ended: " + e);
+      recordFailure("a client has ended: " + e);
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     }
   }
 
-  private Exchange exchange(Step step, SplittableRandom random) {
+  private CheckedCommand newCommand(CommandKind kind, SplittableRandom random) {
     Predicate<String> isValue = reply -> reply.length() == SlotData.VALUE_BYTES;
-    return switch (step) {
-      case GET -> new Exchange(isValue, "GET", data.anyString(random));
+    return switch (kind) {
+      case GET -> new CheckedCommand(isValue, "GET", data.randomStringKey(random));
       case HVALS ->
-          new Exchange(reply -> reply.length() == HASH_REPLY_BYTES, "HVALS", data.anyHash(random));
-      case SET -> new Exchange("OK"::equals, "SET", data.anyString(random), value(random));
+          new CheckedCommand(
+              reply -> reply.length() == HASH_REPLY_BYTES, "HVALS", data.randomHashKey(random));
+      case SET ->
+          new CheckedCommand("OK"::equals, "SET", data.randomStringKey(random), value(random));
       case HSET ->
-          new Exchange(
+          new CheckedCommand(
               "0"::equals,
               "HSET",
-              data.anyHash(random),
+              data.randomHashKey(random),
               SlotData.field(random.nextInt(SlotData.FIELDS)),
               SlotData.value(random, SlotData.FIELD_BYTES));
       case SET_WITH_TTL ->
-          new Exchange(
+          new CheckedCommand(
               "OK"::equals,
               "SET",
               "session:" + random.nextLong(),
               value(random),
               "EX",
               TTL_SECONDS);
-      case PUSH -> new Exchange(reply -> !reply.startsWith("-"), "LPUSH", QUEUE, value(random));
-      case POP -> new Exchange(isValue, "RPOP", QUEUE);
+      case PUSH ->
+          new CheckedCommand(reply -> !reply.startsWith("-"), "LPUSH", QUEUE, value(random));
+      case POP -> new CheckedCommand(isValue, "RPOP", QUEUE);
     };
   }
 
@@ -168,9 +171,10 @@ final class SteadyLoad implements AutoCloseable {
     return SlotData.value(random, SlotData.VALUE_BYTES);
   }
 
-  private void failed(String what) {
+  private void recordFailure(String message) {
     if (failures.incrementAndGet() <= MAX_PRINTED_FAILURES) {
-      log.print("failed: %s", what.substring(0, Math.min(what.length(), MAX_PRINTED_CHARACTERS)));
+      log.print(
+          "failed: %s", message.substring(0, Math.min(message.length(), MAX_PRINTED_CHARACTERS)));
     }
   }
 

@@ -25,8 +25,8 @@ public record BulkLoader(BulkLoader.Sender sender) {
   private static final int BATCH_KEYS = 1_000;
   private static final int IN_FLIGHT = 2;
   private static final int MAX_ATTEMPTS = 20;
-  private static final long PAUSE_MILLIS = 50;
-  private static final Pattern WRITTEN = Pattern.compile("\"status\":20[01]");
+  private static final long BACKOFF_MILLIS = 50;
+  private static final Pattern SUCCESS_STATUS = Pattern.compile("\"status\":20[01]");
 
   /** Sends one batch. */
   public interface Sender {
@@ -49,10 +49,10 @@ public record BulkLoader(BulkLoader.Sender sender) {
             .append(keys.value(number))
             .append("\"}");
       }
-      HttpResponse<String> answer =
+      HttpResponse<String> response =
           LocalHttp.send("POST", balancer, "/v1/kv:batch", body.append("]}").toString());
-      return answer.statusCode() == 200
-          && WRITTEN.matcher(answer.body()).results().count() == end - first;
+      return response.statusCode() == 200
+          && SUCCESS_STATUS.matcher(response.body()).results().count() == end - first;
     });
   }
 
@@ -76,16 +76,16 @@ public record BulkLoader(BulkLoader.Sender sender) {
    */
   public long load(int first, int end) throws IOException, InterruptedException {
     AtomicInteger next = new AtomicInteger(first);
-    AtomicLong repeated = new AtomicLong();
+    AtomicLong retries = new AtomicLong();
     Callable<Long> worker =
         () -> {
           try {
             for (int from = next.getAndAdd(BATCH_KEYS);
                 from < end;
                 from = next.getAndAdd(BATCH_KEYS)) {
-              repeated.addAndGet(write(from, Math.min(end, from + BATCH_KEYS)));
+              retries.addAndGet(write(from, Math.min(end, from + BATCH_KEYS)));
             }
-            return repeated.get();
+            return retries.get();
           } finally {
             next.set(end); // A failure stops the other workers too.
           }
@@ -97,7 +97,7 @@ public record BulkLoader(BulkLoader.Sender sender) {
     } catch (ExecutionException e) {
       throw new IOException("the keys could not be loaded: " + e.getCause(), e);
     }
-    return repeated.get();
+    return retries.get();
   }
 
   private int write(int first, int end) throws IOException, InterruptedException {
@@ -105,7 +105,7 @@ public record BulkLoader(BulkLoader.Sender sender) {
       if (sender.send(first, end)) {
         return attempt;
       }
-      Thread.sleep(PAUSE_MILLIS * attempt);
+      Thread.sleep(BACKOFF_MILLIS * attempt);
     }
     throw new IOException("the batch from key " + first + " has failed " + MAX_ATTEMPTS + " times");
   }

@@ -44,14 +44,14 @@ public final class FlotillaDrivers implements SystemDrivers {
       String balancer = servers.getFirst();
       return new FormProtocol(balancer).drivers(SystemDrivers.address(balancer), TIMEOUT);
     }
-    NativeDrivers known = streams.get(clientType);
-    if (known == null) {
+    NativeDrivers drivers = streams.get(clientType);
+    if (drivers == null) {
       boolean separate = clientType.equals(STREAM_SEPARATE);
-      known =
+      drivers =
           new NativeDrivers(
               cluster, servers.subList(1, servers.size()), EVENT_LOOPS, separate, TIMEOUT);
-      streams.put(clientType, known);
+      streams.put(clientType, drivers);
     }
-    return known;
+    return drivers;
   }
 }

@@ -52,9 +52,9 @@ public record Reading(
   }
 
   /** Returns a copy with an additional metric. */
-  public Reading with(String name, double figure) {
+  public Reading withDetail(String name, double value) {
     Map<String, Double> more = new TreeMap<>(details);
-    more.put(name, figure);
+    more.put(name, value);
     return new Reading(perSecond, seconds, leadInSeconds, p50Millis, p99Millis, failures, more);
   }
 

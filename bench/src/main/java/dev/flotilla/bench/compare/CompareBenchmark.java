@@ -1,7 +1,7 @@
 package dev.flotilla.bench.compare;
 
-import dev.flotilla.bench.client.Trial.Cell;
-import dev.flotilla.bench.client.TurnClient;
+import dev.flotilla.bench.client.LoadClient;
+import dev.flotilla.bench.client.LocalLoadClient.LoadCase;
 import dev.flotilla.bench.load.Mix;
 import dev.flotilla.bench.report.Experiment;
 import dev.flotilla.bench.report.MarkdownText;
@@ -17,8 +17,8 @@ import dev.flotilla.bench.testbed.Scale;
 import dev.flotilla.bench.testbed.Testbed;
 import dev.flotilla.bench.testbed.Testbed.Kind;
 import dev.flotilla.bench.testbed.Timing;
-import dev.flotilla.bench.testbed.Turns;
-import dev.flotilla.bench.testbed.Turns.Entrant;
+import dev.flotilla.bench.testbed.TrialRunner;
+import dev.flotilla.bench.testbed.TrialRunner.Candidate;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -89,16 +89,16 @@ public final class CompareBenchmark extends Benchmark {
   }
 
   @Override
-  protected Scale plan() {
+  protected Scale validateOptions() {
     List<String> names = systems().stream().map(SystemUnderTest::name).toList();
     require(names.containsAll(only), "--only knows " + String.join(", ", names) + ", not " + only);
     if (quick) {
-      CommandLine.ParseResult given = spec.commandLine().getParseResult();
+      CommandLine.ParseResult parsed = spec.commandLine().getParseResult();
       timing =
           new Timing(
-              given.matchedOptionValue("--rounds", 1),
-              given.matchedOptionValue("--seconds", 2.0),
-              given.matchedOptionValue("--warmup", 1.0));
+              parsed.matchedOptionValue("--rounds", 1),
+              parsed.matchedOptionValue("--seconds", 2.0),
+              parsed.matchedOptionValue("--warmup", 1.0));
       load = new Load(load.keys(), load.outstanding(), 6, 3);
     }
     return timing.scale();
@@ -109,7 +109,7 @@ public final class CompareBenchmark extends Benchmark {
   }
 
   @Override
-  protected Map<String, Starter> programs() {
+  protected Map<String, Starter> comparedSystems() {
     return systems().stream()
         .filter(system -> only.isEmpty() || only.contains(system.name()))
         .collect(Collectors.toMap(SystemUnderTest::name, SystemUnderTest::starter));
@@ -120,8 +120,8 @@ public final class CompareBenchmark extends Benchmark {
    * skipped.
    */
   @Override
-  protected StoredRun begin(Testbed testbed) throws IOException, InterruptedException {
-    StoredRun empty = super.begin(testbed);
+  protected StoredRun initialResults(Testbed testbed) throws IOException, InterruptedException {
+    StoredRun empty = super.initialResults(testbed);
     installed = empty.conditions().versions().keySet();
     if (installed.isEmpty()) {
       throw new IOException("nothing to measure");
@@ -136,8 +136,9 @@ public final class CompareBenchmark extends Benchmark {
     int exitCode =
         run(
             builds,
-            (testbed, turns) ->
-                turns.rotate(present, (round, system) -> attempt(testbed, turns, round, system)));
+            (testbed, runner) ->
+                runner.runRoundRobin(
+                    present, (round, system) -> measureWithRetry(testbed, runner, round, system)));
     if (failedTrials > 0) {
       spec.commandLine()
           .getErr()
@@ -151,18 +152,19 @@ public final class CompareBenchmark extends Benchmark {
    * Measures one system, with a retry on failure. Only the samples of a complete attempt are
    * stored.
    */
-  private void attempt(Testbed testbed, Turns turns, int round, SystemUnderTest system)
+  private void measureWithRetry(
+      Testbed testbed, TrialRunner runner, int round, SystemUnderTest system)
       throws IOException, InterruptedException {
     for (int attempt = 1; attempt <= ATTEMPTS; attempt++) {
       testbed.log.print("round %d of %d: %s", round, timing.rounds, system.name());
       try {
-        turns.add(trial(testbed, turns, round, system));
+        runner.add(measureSystem(testbed, runner, round, system));
         return;
       } catch (IOException | JacksonException e) {
         if (testbed.isClosed()) {
           throw e;
         }
-        testbed.log.print("%s failed: %s%n%s", system.name(), e, testbed.tails());
+        testbed.log.print("%s failed: %s%n%s", system.name(), e, testbed.logTails());
       } finally {
         testbed.keepOnly(Set.of());
       }
@@ -170,38 +172,42 @@ public final class CompareBenchmark extends Benchmark {
     failedTrials++;
   }
 
-  private List<Sample> trial(Testbed testbed, Turns turns, int round, SystemUnderTest system)
+  private List<Sample> measureSystem(
+      Testbed testbed, TrialRunner runner, int round, SystemUnderTest system)
       throws IOException, InterruptedException {
     Deployment servers = testbed.start(Kind.SERVERS, system.starter());
     String classPath = system.starter().clientClassPath(testbed.environment);
-    TurnClient client =
-        testbed.client(servers, classPath, servers.plan(system.drivers(), load.keys()));
+    LoadClient client =
+        testbed.startClient(
+            servers, classPath, servers.clientConfig(system.drivers(), load.keys()));
     List<Mix> workloads = List.of(Mix.SET, Mix.GET);
-    for (Mix work : workloads) {
-      double seconds = work == Mix.SET ? load.writeSeconds() : load.readSeconds();
+    for (Mix mix : workloads) {
+      double seconds = mix == Mix.SET ? load.writeSeconds() : load.readSeconds();
       for (SystemUnderTest.ClientType type : system.clientTypes()) {
         client.run(
-            new Cell(type.name(), work, Scale.CLIENTS), 0, seconds / system.clientTypes().size());
+            new LoadCase(type.name(), mix, Scale.CLIENTS),
+            0,
+            seconds / system.clientTypes().size());
       }
     }
     List<Sample> samples = new ArrayList<>();
     for (SystemUnderTest.ClientType type : system.clientTypes()) {
-      for (Mix work : workloads) {
+      for (Mix mix : workloads) {
         Experiment experiment =
-            work == Mix.SET ? Experiment.COMPARED_WRITES : Experiment.COMPARED_READS;
+            mix == Mix.SET ? Experiment.COMPARED_WRITES : Experiment.COMPARED_READS;
         for (int outstanding : load.outstanding()) {
-          Cell cell = new Cell(type.name(), work, outstanding);
-          Entrant entrant =
-              new Entrant(
+          LoadCase loadCase = new LoadCase(type.name(), mix, outstanding);
+          Candidate candidate =
+              new Candidate(
                   system.subject(),
                   system.variant(type, outstanding),
                   servers.pids(),
-                  _ -> client.run(cell, timing.warmup, timing.seconds));
-          samples.add(turns.take(experiment, round, timing.wholeSeconds(), entrant));
+                  _ -> client.run(loadCase, timing.warmup, timing.seconds));
+          samples.add(runner.runTrial(experiment, round, timing.wholeSeconds(), candidate));
         }
       }
     }
-    if (!servers.isWhole()) {
+    if (!servers.allProcessesAlive()) {
       throw new IOException("a server has ended");
     }
     return samples;
@@ -212,7 +218,7 @@ public final class CompareBenchmark extends Benchmark {
    * complete run.
    */
   @Override
-  protected Path folder() {
+  protected Path resultsDirectory() {
     boolean isComplete = only.isEmpty() && !quick && against == null;
     return workspace
         .root()
@@ -221,7 +227,7 @@ public final class CompareBenchmark extends Benchmark {
   }
 
   @Override
-  protected String remarks(StoredRun run) {
+  protected String reportAppendix(StoredRun run) {
     Map<String, String> versions = run.conditions().versions();
     List<SystemUnderTest> measured =
         systems().stream().filter(system -> versions.containsKey(system.name())).toList();
@@ -231,10 +237,10 @@ public final class CompareBenchmark extends Benchmark {
         "Each system runs alone, from empty directories, with %,d keys and values of %d bytes. Each server in Java has a heap of %s. A write is answered after an fsync on a majority, and every read finds its key and is linearizable, unless it is said otherwise here.",
         load.keys(), Scale.VALUE_BYTES, BenchEnvironment.SERVER_HEAP);
     text.table(3, "system", "version", "setup");
-    measured.forEach(
-        system -> text.row(system.name(), versions.getOrDefault(system.name(), ""), system.what()));
+    measured.forEach(system ->
+        text.row(system.name(), versions.getOrDefault(system.name(), ""), system.description()));
     measured.stream()
-        .map(SystemUnderTest::remark)
+        .map(SystemUnderTest::caveats)
         .filter(remark -> !remark.isEmpty())
         .forEach(remark -> text.paragraph("%s", remark));
     return text.toString();

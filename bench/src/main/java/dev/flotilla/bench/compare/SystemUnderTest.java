@@ -10,8 +10,8 @@ import java.util.List;
  * @param name the identifier in results and options
  * @param subject the product under which the results are reported
  * @param variant a label that distinguishes setups of the same product; may be empty
- * @param what a description of the setup, for the report
- * @param remark caveats about the results, for the report; may be empty
+ * @param description a description of the setup, for the report
+ * @param caveats caveats about the results, for the report; may be empty
  * @param drivers the class name of the database's {@code SystemDrivers}, which only the client
  *     process loads
  */
@@ -19,8 +19,8 @@ record SystemUnderTest(
     String name,
     Subject subject,
     String variant,
-    String what,
-    String remark,
+    String description,
+    String caveats,
     Starter starter,
     String drivers,
     List<ClientType> clientTypes) {

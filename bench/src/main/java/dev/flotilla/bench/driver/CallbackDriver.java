@@ -19,16 +19,16 @@ public final class CallbackDriver implements Driver {
      * Starts the operation without blocking. The callback must be invoked exactly once, from any
      * thread, and with a failure on timeout.
      */
-    void call(int connection, LoadOperation operation, Consumer<CheckedAnswer> answer);
+    void call(int connection, LoadOperation operation, Consumer<CheckedAnswer> callback);
 
     @Override
     void close() throws IOException;
   }
 
-  private record Answered(int connection, LoadOperation operation, CheckedAnswer answer) {}
+  private record Completion(int connection, LoadOperation operation, CheckedAnswer answer) {}
 
   private final Client client;
-  private final ConcurrentLinkedQueue<Answered> answered = new ConcurrentLinkedQueue<>();
+  private final ConcurrentLinkedQueue<Completion> completions = new ConcurrentLinkedQueue<>();
   private final boolean[] outstanding;
   private volatile @Nullable Thread waiting;
 
@@ -47,7 +47,7 @@ public final class CallbackDriver implements Driver {
         connection,
         operation,
         answer -> {
-          answered.add(new Answered(connection, operation, answer));
+          completions.add(new Completion(connection, operation, answer));
           Thread thread = waiting;
           if (thread != null) {
             waiting = null;
@@ -58,22 +58,22 @@ public final class CallbackDriver implements Driver {
 
   @Override
   public void poll(long maxWaitNanos, Listener listener) {
-    if (answered.isEmpty()) {
+    if (completions.isEmpty()) {
       waiting = Thread.currentThread();
       // Check again after publishing the waiting thread, to avoid a lost wake-up.
-      if (answered.isEmpty()) {
+      if (completions.isEmpty()) {
         LockSupport.parkNanos(this, maxWaitNanos);
       }
       waiting = null;
     }
     // The loop is bounded, so that a steady stream of responses cannot prolong this poll.
     for (int i = 0; i < outstanding.length; i++) {
-      Answered next = answered.poll();
+      Completion next = completions.poll();
       if (next == null) {
         return;
       }
       outstanding[next.connection] = false;
-      listener.answered(next.connection, next.operation, next.answer);
+      listener.onResponse(next.connection, next.operation, next.answer);
     }
   }
 

@@ -23,17 +23,17 @@ public record CheckedAnswer(
   }
 
   /** Returns the result of a conditional write that lost a race. */
-  public static CheckedAnswer conflict(String sample) {
-    return new CheckedAnswer(0, 0, null, OperationFailure.conflict(sample));
+  public static CheckedAnswer conflict(String excerpt) {
+    return new CheckedAnswer(0, 0, null, OperationFailure.conflict(excerpt));
   }
 
-  public static CheckedAnswer failed(String code, OperationFailure.Effect effect, String sample) {
-    return new CheckedAnswer(0, 0, null, new OperationFailure(code, effect, sample));
+  public static CheckedAnswer failed(String code, OperationFailure.Effect effect, String excerpt) {
+    return new CheckedAnswer(0, 0, null, new OperationFailure(code, effect, excerpt));
   }
 
   /** Returns the result for a response that differs from the expected one. */
-  public static CheckedAnswer mismatch(String sample) {
-    return failed("MISMATCH", OperationFailure.Effect.WRONG, sample);
+  public static CheckedAnswer mismatch(String excerpt) {
+    return failed("MISMATCH", OperationFailure.Effect.WRONG, excerpt);
   }
 
   /** Compares the value that was read with what the operation expects. */

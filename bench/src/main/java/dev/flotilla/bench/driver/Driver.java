@@ -21,7 +21,7 @@ public interface Driver extends AutoCloseable {
   /** Receives each operation's result exactly once, on the polling thread. */
   @FunctionalInterface
   interface Listener {
-    void answered(int connection, LoadOperation operation, CheckedAnswer answer);
+    void onResponse(int connection, LoadOperation operation, CheckedAnswer answer);
   }
 
   /**

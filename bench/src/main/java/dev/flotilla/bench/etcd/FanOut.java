@@ -43,7 +43,7 @@ public final class FanOut implements Measurement, AutoCloseable {
     this.writer = KVGrpc.newBlockingStub(channels.getFirst());
     for (ManagedChannel channel : channels) {
       // When a stream fails, awaitAll() times out and reports the missing events.
-      streams.add(WatchGrpc.newStub(channel).watch(new Responses<>(this::count, () -> {})));
+      streams.add(WatchGrpc.newStub(channel).watch(new CallbackObserver<>(this::count, () -> {})));
     }
     WatchRequest create =
         WatchRequest.newBuilder()
@@ -64,9 +64,9 @@ public final class FanOut implements Measurement, AutoCloseable {
     for (long now = startNanos; now - startNanos < nanos; ) {
       writer.withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS).put(put);
       awaitAll();
-      long ended = System.nanoTime();
-      latencies.recordValue(ended - now);
-      now = ended;
+      long endNanos = System.nanoTime();
+      latencies.recordValue(endNanos - now);
+      now = endNanos;
     }
     return latencies;
   }

@@ -33,7 +33,7 @@ public final class KeepAlives implements Measurement, AutoCloseable {
   private final LeaseGrpc.LeaseFutureStub stub;
   private final List<Long> leases;
   private final List<StreamObserver<LeaseKeepAliveRequest>> streams = new ArrayList<>();
-  private final BlockingQueue<LeaseKeepAliveResponse> answers = new LinkedBlockingQueue<>();
+  private final BlockingQueue<LeaseKeepAliveResponse> responses = new LinkedBlockingQueue<>();
 
   /**
    * The leases without a renewal in flight. Responses from different streams may arrive in any
@@ -58,10 +58,11 @@ public final class KeepAlives implements Measurement, AutoCloseable {
             .toList();
     idle.addAll(leases);
     // On a stream error, enqueue an empty response, which matches no lease and so fails the run.
-    Runnable onFailure = () -> answers.add(LeaseKeepAliveResponse.getDefaultInstance());
+    Runnable onFailure = () -> responses.add(LeaseKeepAliveResponse.getDefaultInstance());
     for (ManagedChannel channel : channels) {
       streams.add(
-          LeaseGrpc.newStub(channel).leaseKeepAlive(new Responses<>(answers::add, onFailure)));
+          LeaseGrpc.newStub(channel)
+              .leaseKeepAlive(new CallbackObserver<>(responses::add, onFailure)));
     }
   }
 
@@ -79,13 +80,13 @@ public final class KeepAlives implements Measurement, AutoCloseable {
             .onNext(LeaseKeepAliveRequest.newBuilder().setID(lease).build());
         continue;
       }
-      LeaseKeepAliveResponse answer = answers.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
-      Long sent = answer == null ? null : sentNanos.remove(answer.getID());
-      if (answer == null || sent == null || answer.getTTL() == 0) {
+      LeaseKeepAliveResponse response = responses.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+      Long sent = response == null ? null : sentNanos.remove(response.getID());
+      if (response == null || sent == null || response.getTTL() == 0) {
         throw new IllegalStateException(
-            "a lease was not renewed: " + (answer == null ? null : answer.getID()));
+            "a lease was not renewed: " + (response == null ? null : response.getID()));
       }
-      idle.add(answer.getID());
+      idle.add(response.getID());
       latencies.recordValue(System.nanoTime() - sent);
     }
     return latencies;

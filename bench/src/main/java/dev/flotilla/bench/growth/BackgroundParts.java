@@ -6,7 +6,7 @@ import dev.flotilla.bench.client.Reading;
 import dev.flotilla.bench.client.SystemDrivers;
 import dev.flotilla.bench.load.Dataset;
 import dev.flotilla.bench.protocol.FormProtocol;
-import dev.flotilla.bench.report.GrowthTurn;
+import dev.flotilla.bench.report.GrowthTrial;
 import dev.flotilla.bench.server.GroupsApi;
 import dev.flotilla.bench.server.Processes;
 import dev.flotilla.bench.testbed.ArchiveProcess;
@@ -23,8 +23,8 @@ import java.util.List;
 final class BackgroundParts {
   private static final BulkKeys KEYS = new BulkKeys(256);
   private static final double LEAD_IN_SECONDS = 2;
-  private static final Duration COMMAND_LIMIT = Duration.ofHours(1);
-  private static final String USER_BYTES = "keys and values, MiB a second";
+  private static final Duration COMMAND_TIMEOUT = Duration.ofHours(1);
+  private static final String MIB_PER_SECOND_COLUMN = "keys and values, MiB a second";
 
   private final GrowthRun run;
   private final Deployment cluster;
@@ -45,10 +45,10 @@ final class BackgroundParts {
             LEAD_IN_SECONDS);
   }
 
-  private void fill() throws IOException, InterruptedException {
-    if (cluster.done.add("filling")) {
+  private void preload() throws IOException, InterruptedException {
+    if (cluster.completedWarmUps.add("filling")) {
       BulkLoader.overHttp(cluster.address(), KEYS).load(0, run.keys());
-      double rate = writes.run(run.shortWarmUp()).perSecond();
+      double rate = writes.run(run.shortWarmUpSeconds()).perSecond();
       run.testbed().log.print("filled with %,d keys, %,.0f writes a second", run.keys(), rate);
     }
   }
@@ -56,38 +56,40 @@ final class BackgroundParts {
   /**
    * Measures slot migration. Each round adds a group under load, and removes it again without load.
    */
-  void move() throws IOException, InterruptedException {
+  void measureMove() throws IOException, InterruptedException {
     // Warm up the migration code while the cluster has few keys, which is quick.
     groups.add("first");
     groups.await("the first group is added", GroupsApi.Progress::done);
     groups.remove("first");
     groups.await("the first group is removed", GroupsApi.Progress::done);
-    fill();
+    preload();
     run.turns()
-        .repeat(
+        .runRounds(
             run.timing().rounds,
             round -> {
               String group = "added" + round;
-              plainWrites(GrowthTurn.BEFORE_MOVE, round);
-              run.takeWork(GrowthTurn.DURING_MOVE, round, cluster, _ -> addUnderLoad(group));
-              plainWrites(GrowthTurn.AFTER_MOVE, round);
+              measureWrites(GrowthTrial.BEFORE_MOVE, round);
+              run.runToCompletion(
+                  GrowthTrial.DURING_MOVE, round, cluster, _ -> addUnderLoad(group));
+              measureWrites(GrowthTrial.AFTER_MOVE, round);
               run.awaitQuiet(cluster);
-              run.takeWork(GrowthTurn.IDLE_MOVE, round, cluster, _ -> remove(group));
+              run.runToCompletion(GrowthTrial.IDLE_MOVE, round, cluster, _ -> remove(group));
               groups.await("the empty group is removed", GroupsApi.Progress::done);
-              copy(GrowthTurn.BACKUP_BESIDE_MOVE, round);
+              measureCopy(GrowthTrial.BACKUP_BESIDE_MOVE, round);
             });
   }
 
   private Reading addUnderLoad(String group) throws IOException, InterruptedException {
     MoveForecast forecast = new MoveForecast();
     Reading reading =
-        writes.during(() -> {
+        writes.measureDuring(() -> {
           long startNanos = System.nanoTime();
           groups.add(group);
           groups.await(
               "the group has its slots",
               progress -> {
-                forecast.seen((System.nanoTime() - startNanos) / 1e9, progress.secondsLeft());
+                forecast.recordProgress(
+                    (System.nanoTime() - startNanos) / 1e9, progress.secondsLeft());
                 return progress.done();
               });
         });
@@ -95,76 +97,77 @@ final class BackgroundParts {
   }
 
   private Reading remove(String group) throws IOException, InterruptedException {
-    long keys = groups.keysOf(group);
+    long keys = groups.keyCount(group);
     long startNanos = System.nanoTime();
     groups.remove(group);
     groups.await("the group has no slots", GroupsApi.Progress::hasMoved);
-    return copied(keys, startNanos);
+    return copyRate(keys, startNanos);
   }
 
-  void backup() throws IOException, InterruptedException {
-    fill();
+  void measureBackup() throws IOException, InterruptedException {
+    preload();
     run.turns()
-        .rotate(
-            List.of(GrowthTurn.WITHOUT_BACKUP, GrowthTurn.DURING_BACKUP),
+        .runRoundRobin(
+            List.of(GrowthTrial.WITHOUT_BACKUP, GrowthTrial.DURING_BACKUP),
             (round, kind) -> {
-              if (kind == GrowthTurn.WITHOUT_BACKUP) {
-                plainWrites(kind, round);
+              if (kind == GrowthTrial.WITHOUT_BACKUP) {
+                measureWrites(kind, round);
                 return;
               }
-              Processes commands = run.testbed().processes("backup");
+              Processes commands = run.testbed().newProcesses("backup");
               run.awaitQuiet(cluster);
-              run.takeWork(kind, round, cluster, _ -> writes.during(() -> backUp(commands)));
+              run.runToCompletion(
+                  kind, round, cluster, _ -> writes.measureDuring(() -> backUp(commands)));
               run.testbed().discard(commands);
             });
   }
 
-  void archive() throws IOException, InterruptedException {
-    fill();
+  void measureArchiving() throws IOException, InterruptedException {
+    preload();
     run.turns()
-        .rotate(
-            List.of(GrowthTurn.WITHOUT_ARCHIVE, GrowthTurn.DURING_ARCHIVE),
+        .runRoundRobin(
+            List.of(GrowthTrial.WITHOUT_ARCHIVE, GrowthTrial.DURING_ARCHIVE),
             (round, kind) -> {
-              if (kind == GrowthTurn.WITHOUT_ARCHIVE) {
-                plainWrites(kind, round);
+              if (kind == GrowthTrial.WITHOUT_ARCHIVE) {
+                measureWrites(kind, round);
                 return;
               }
               ArchiveProcess service = ArchiveProcess.start(run.testbed(), cluster);
-              plainWrites(kind, round);
+              measureWrites(kind, round);
               service.requireAlive();
               service.stop();
             });
   }
 
-  void export() throws IOException, InterruptedException {
-    fill();
+  void measureExport() throws IOException, InterruptedException {
+    preload();
     run.turns()
-        .rotate(
-            List.of(GrowthTurn.BACKUP_BESIDE_EXPORT, GrowthTurn.EXPORT),
-            (round, kind) -> copy(kind, round));
+        .runRoundRobin(
+            List.of(GrowthTrial.BACKUP_BESIDE_EXPORT, GrowthTrial.EXPORT),
+            (round, kind) -> measureCopy(kind, round));
   }
 
-  private void plainWrites(GrowthTurn kind, int round) throws IOException, InterruptedException {
+  private void measureWrites(GrowthTrial kind, int round) throws IOException, InterruptedException {
     run.awaitQuiet(cluster);
-    run.take(kind, round, cluster, writes::run);
+    run.runTrial(kind, round, cluster, writes::run);
   }
 
   /** Times an export or a backup, including the command's JVM startup. */
-  private void copy(GrowthTurn kind, int round) throws IOException, InterruptedException {
-    Processes commands = run.testbed().processes("copy");
+  private void measureCopy(GrowthTrial kind, int round) throws IOException, InterruptedException {
+    Processes commands = run.testbed().newProcesses("copy");
     run.awaitQuiet(cluster);
-    run.takeWork(
+    run.runToCompletion(
         kind,
         round,
         cluster,
         _ -> {
           long startNanos = System.nanoTime();
-          if (kind == GrowthTurn.EXPORT) {
+          if (kind == GrowthTrial.EXPORT) {
             command(commands, "export");
           } else {
             backUp(commands);
           }
-          return copied(run.keys(), startNanos);
+          return copyRate(run.keys(), startNanos);
         });
     run.testbed().discard(commands);
   }
@@ -176,11 +179,11 @@ final class BackgroundParts {
   private void command(Processes commands, String... arguments)
       throws IOException, InterruptedException {
     Process process =
-        commands.startInto(
+        commands.startWithOutputFile(
             commands.directory().resolve("output"),
             arguments[0],
             run.testbed().command(cluster, arguments));
-    if (!process.waitFor(COMMAND_LIMIT) || process.exitValue() != 0) {
+    if (!process.waitFor(COMMAND_TIMEOUT) || process.exitValue() != 0) {
       throw new IOException("flotilla " + String.join(" ", arguments) + " has failed");
     }
   }
@@ -189,8 +192,9 @@ final class BackgroundParts {
    * Returns the rate at which keys were copied. All keys have the same size, so the key rate is
    * proportional to the byte rate.
    */
-  private static Reading copied(long keys, long startNanos) {
+  private static Reading copyRate(long keys, long startNanos) {
     Reading reading = Reading.of(keys, startNanos, 0);
-    return reading.with(USER_BYTES, reading.perSecond() * KEYS.bytes(1) / (1 << 20));
+    return reading.withDetail(
+        MIB_PER_SECOND_COLUMN, reading.perSecond() * KEYS.bytes(1) / (1 << 20));
   }
 }

@@ -4,7 +4,7 @@ import dev.flotilla.bench.client.SystemDrivers;
 import dev.flotilla.bench.load.Dataset;
 import dev.flotilla.bench.protocol.NativeDrivers;
 import dev.flotilla.bench.report.Experiment;
-import dev.flotilla.bench.report.GrowthTurn;
+import dev.flotilla.bench.report.GrowthTrial;
 import dev.flotilla.bench.report.Subject;
 import dev.flotilla.bench.server.ControlGroups;
 import dev.flotilla.bench.server.GroupsApi;
@@ -30,7 +30,7 @@ record GroupParts(GrowthRun run) {
   /** The unmeasured lead-in for CPU-limited nodes, which take longer to set up new connections. */
   private static final double LIMITED_LEAD_IN_SECONDS = 2;
 
-  void manyGroups() throws IOException, InterruptedException {
+  void measureManyGroups() throws IOException, InterruptedException {
     Deployment one = run.warmCluster();
     Deployment many = run.testbed().get(Kind.MANY_GROUPS);
     try (NativeDrivers oneDrivers = drivers(one);
@@ -38,14 +38,14 @@ record GroupParts(GrowthRun run) {
       WriteLoad toOne = new WriteLoad(oneDrivers, data(), Scale.CLIENTS, LEAD_IN_SECONDS);
       WriteLoad toMany = new WriteLoad(manyDrivers, data(), Scale.CLIENTS, LEAD_IN_SECONDS);
       warmUp(many, toMany, run.timing().warmup);
-      warmUp(one, toOne, run.shortWarmUp());
+      warmUp(one, toOne, run.shortWarmUpSeconds());
       run.turns()
-          .rotate(
-              List.of(GrowthTurn.ONE_GROUP, GrowthTurn.MANY_GROUPS),
+          .runRoundRobin(
+              List.of(GrowthTrial.ONE_GROUP, GrowthTrial.MANY_GROUPS),
               (round, kind) -> {
-                boolean isOne = kind == GrowthTurn.ONE_GROUP;
+                boolean isOne = kind == GrowthTrial.ONE_GROUP;
                 WriteLoad load = isOne ? toOne : toMany;
-                run.take(kind, round, isOne ? one : many, load::run);
+                run.runTrial(kind, round, isOne ? one : many, load::run);
               });
     }
   }
@@ -55,12 +55,12 @@ record GroupParts(GrowthRun run) {
    * cluster with the largest group count, and write only to the keys of some groups, so the nodes
    * are warmed up only once. Idle nodes use only their own CPU shares.
    */
-  void scale(List<Integer> counts, int share) throws IOException, InterruptedException {
+  void measureScaling(List<Integer> counts, int share) throws IOException, InterruptedException {
     try (ControlGroups probe = new ControlGroups()) {
-      probe.limitProcessor(share); // Fail before the long warm-up if cgroups cannot be created.
+      probe.limitCpu(share); // Fail before the long warm-up if cgroups cannot be created.
     }
-    int most = Collections.max(counts);
-    Deployment cluster = run.testbed().up("--groups=" + most);
+    int maxGroups = Collections.max(counts);
+    Deployment cluster = run.testbed().startFlotilla("--groups=" + maxGroups);
     // Only the loaded nodes get throttled, so automatic placement would consider them unhealthy.
     new GroupsApi(cluster.address()).pausePlacement();
     try (NativeDrivers drivers = drivers(cluster)) {
@@ -74,23 +74,23 @@ record GroupParts(GrowthRun run) {
                           key -> drivers.groupOf(data.key(key)), TreeMap::new, Collectors.toList()))
                   .values());
       warmUp(cluster, load(drivers, data, keysByGroup), run.timing().warmup);
-      for (JsonNode node : cluster.clusterFile().path("nodes")) {
-        run.testbed().limits.limitProcessor(share, node.required("pid").asLong());
+      for (JsonNode node : cluster.processList().path("nodes")) {
+        run.testbed().cgroups.limitCpu(share, node.required("pid").asLong());
       }
       run.turns()
-          .rotate(
+          .runRoundRobin(
               counts,
               (round, count) -> {
                 // Some nodes also host the metadata group, so each round starts with a different
                 // group.
                 List<List<Integer>> order = new ArrayList<>(keysByGroup);
                 Collections.rotate(order, 1 - round);
-                run.take(
+                run.runTrial(
                     Experiment.SCALING,
                     round,
                     run.timing().wholeSeconds(),
                     Subject.FLOTILLA,
-                    GrowthTurn.loadedGroups(count),
+                    GrowthTrial.scalingVariant(count),
                     cluster,
                     load(drivers, data, order.subList(0, count))::run);
               });
@@ -109,12 +109,12 @@ record GroupParts(GrowthRun run) {
 
   private void warmUp(Deployment cluster, WriteLoad load, double seconds)
       throws IOException, InterruptedException {
-    double rate = run.turns().alone(cluster.pids(), () -> load.run(seconds)).perSecond();
+    double rate = run.turns().runIsolated(cluster.pids(), () -> load.run(seconds)).perSecond();
     run.testbed().log.print("warmed up over the native stream, %,.0f a second", rate);
   }
 
   private Dataset data() {
-    return new Dataset("bench-", run.cachedKeys(), Scale.VALUE_BYTES);
+    return new Dataset("bench-", run.smallKeyCount(), Scale.VALUE_BYTES);
   }
 
   private static NativeDrivers drivers(Deployment cluster) throws IOException {

@@ -14,7 +14,7 @@ import dev.flotilla.bench.testbed.Scale;
 import dev.flotilla.bench.testbed.Testbed;
 import dev.flotilla.bench.testbed.Testbed.Kind;
 import dev.flotilla.bench.testbed.Timing;
-import dev.flotilla.bench.testbed.Turns;
+import dev.flotilla.bench.testbed.TrialRunner;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -68,7 +68,7 @@ public final class GrowthBenchmark extends Benchmark {
     SCALE;
 
     /** Returns the running systems that this part reuses from earlier parts. */
-    Set<Kind> inherits() {
+    Set<Kind> reusedSystems() {
       return switch (this) {
         case START, SCALE -> Set.of();
         case IDLE -> Set.of(Kind.FLOTILLA, Kind.ETCD);
@@ -117,8 +117,9 @@ public final class GrowthBenchmark extends Benchmark {
   }
 
   @Override
-  protected Scale plan() {
-    require(keys >= MIN_KEYS && keys <= Dataset.MAX_LOADED, "--keys: from 1,000 to 10,000,000");
+  protected Scale validateOptions() {
+    require(
+        keys >= MIN_KEYS && keys <= Dataset.MAX_INITIAL_KEYS, "--keys: from 1,000 to 10,000,000");
     require(rate > 0, "--rate: more than 0");
     require(
         groups.stream().allMatch(count -> count >= 1 && count <= MAX_GROUPS),
@@ -137,7 +138,7 @@ public final class GrowthBenchmark extends Benchmark {
   protected int measure(Builds builds) throws IOException, InterruptedException {
     List<String> failed = new ArrayList<>();
     for (Part part : parts()) {
-      if (!builds.run(RunLog.label(part), (testbed, turns) -> measure(part, testbed, turns))) {
+      if (!builds.run(RunLog.label(part), (testbed, runner) -> measure(part, testbed, runner))) {
         failed.add(RunLog.label(part));
       }
     }
@@ -150,32 +151,32 @@ public final class GrowthBenchmark extends Benchmark {
     return ExitCode.SOFTWARE;
   }
 
-  private void measure(Part part, Testbed testbed, Turns turns)
+  private void measure(Part part, Testbed testbed, TrialRunner runner)
       throws IOException, InterruptedException {
-    testbed.keepOnly(part.inherits());
-    GrowthRun run = new GrowthRun(testbed, turns, timing, keys);
+    testbed.keepOnly(part.reusedSystems());
+    GrowthRun run = new GrowthRun(testbed, runner, timing, keys);
     try {
       switch (part) {
-        case START -> new SpeedUpPart(run).measure();
-        case LIGHT -> new LightParts(run).smallWrites(rate);
-        case IDLE -> new LightParts(run).idle();
+        case START -> new WarmUpTimePart(run).measure();
+        case LIGHT -> new LightLoadParts(run).measureSmallWrites(rate);
+        case IDLE -> new LightLoadParts(run).measureIdle();
         case REQUESTS -> new RequestsPart(run).measure();
-        case GROUPS -> new GroupParts(run).manyGroups();
-        case MOVE -> new BackgroundParts(run).move();
-        case BACKUP -> new BackgroundParts(run).backup();
-        case ARCHIVE -> new BackgroundParts(run).archive();
-        case EXPORT -> new BackgroundParts(run).export();
+        case GROUPS -> new GroupParts(run).measureManyGroups();
+        case MOVE -> new BackgroundParts(run).measureMove();
+        case BACKUP -> new BackgroundParts(run).measureBackup();
+        case ARCHIVE -> new BackgroundParts(run).measureArchiving();
+        case EXPORT -> new BackgroundParts(run).measureExport();
         case FAILOVER -> {
           run.warmCluster();
-          new StartParts(testbed, turns, timing.scale()).failover();
+          new StartParts(testbed, runner, timing.scale()).measureFailover();
         }
-        case SCALE -> new GroupParts(run).scale(groups, share);
+        case SCALE -> new GroupParts(run).measureScaling(groups, share);
       }
     } catch (IOException | RuntimeException e) {
       // Discard everything, because a leftover migration or backup service would disturb the next
       // parts.
       if (!testbed.isClosed()) {
-        testbed.log.print("%s", testbed.tails());
+        testbed.log.print("%s", testbed.logTails());
         testbed.discardAll();
       }
       throw e;
@@ -183,7 +184,7 @@ public final class GrowthBenchmark extends Benchmark {
   }
 
   @Override
-  protected Map<String, Starter> programs() {
+  protected Map<String, Starter> comparedSystems() {
     return parts().contains(Part.LIGHT) || parts().contains(Part.IDLE)
         ? Map.of("etcd", new PlainServers.Etcd())
         : Map.of();
@@ -194,8 +195,8 @@ public final class GrowthBenchmark extends Benchmark {
    * other results.
    */
   @Override
-  protected Path folder() {
-    return super.folder()
+  protected Path resultsDirectory() {
+    return super.resultsDirectory()
         .resolve(
             only.isEmpty()
                 ? "all"
@@ -203,7 +204,7 @@ public final class GrowthBenchmark extends Benchmark {
   }
 
   @Override
-  protected String remarks(StoredRun run) {
+  protected String reportAppendix(StoredRun run) {
     return GrowthPage.targets(run);
   }
 }

@@ -2,7 +2,7 @@ package dev.flotilla.bench.growth;
 
 import dev.flotilla.bench.client.Reading;
 import dev.flotilla.bench.report.Experiment;
-import dev.flotilla.bench.report.GrowthTurn;
+import dev.flotilla.bench.report.GrowthTrial;
 import dev.flotilla.bench.report.Sample;
 import dev.flotilla.bench.report.Subject;
 import dev.flotilla.bench.server.ProcessUsage;
@@ -12,8 +12,8 @@ import dev.flotilla.bench.testbed.Scale;
 import dev.flotilla.bench.testbed.Testbed;
 import dev.flotilla.bench.testbed.Testbed.Kind;
 import dev.flotilla.bench.testbed.Timing;
-import dev.flotilla.bench.testbed.Turns;
-import dev.flotilla.bench.testbed.Turns.Entrant;
+import dev.flotilla.bench.testbed.TrialRunner;
+import dev.flotilla.bench.testbed.TrialRunner.Candidate;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -25,43 +25,44 @@ import java.util.List;
  * @param turns runs the trials, one system at a time
  * @param keys the number of keys in the fully loaded cluster
  */
-record GrowthRun(Testbed testbed, Turns turns, Timing timing, int keys) {
-  private static final String WARM = "the first warm-up";
-  private static final String COMPILERS = "compilers, % of a core";
+record GrowthRun(Testbed testbed, TrialRunner turns, Timing timing, int keys) {
+  private static final String INITIAL_WARM_UP = "the first warm-up";
+  private static final String COMPILER_CPU_COLUMN = "compilers, % of a core";
 
   /** Returns the size of the small key set that is used before the cluster is fully loaded. */
-  int cachedKeys() {
+  int smallKeyCount() {
     return Math.min(keys, Scale.KEYS);
   }
 
   /** Returns a load generator that posts HTTP forms to the cluster's balancer. */
-  Wrk forms(Deployment cluster) {
-    return new Wrk(cluster.processes, cluster.address(), Wrk.FORM, cachedKeys(), Scale.VALUE_BYTES);
+  Wrk formLoad(Deployment cluster) {
+    return new Wrk(
+        cluster.processes, cluster.address(), Wrk.FORM, smallKeyCount(), Scale.VALUE_BYTES);
   }
 
   Deployment warmCluster() throws IOException, InterruptedException {
     Deployment cluster = testbed.get(Kind.FLOTILLA);
-    if (!cluster.done.contains(WARM)) {
+    if (!cluster.completedWarmUps.contains(INITIAL_WARM_UP)) {
       warmUp(cluster);
     }
     return cluster;
   }
 
   /** Warms up the shared cluster, and returns its throughput over time. */
-  SpeedCurve warmUp(Deployment cluster) throws IOException, InterruptedException {
-    SpeedCurve curve =
-        turns.alone(
+  WarmUpCurve warmUp(Deployment cluster) throws IOException, InterruptedException {
+    WarmUpCurve curve =
+        turns.runIsolated(
             cluster.pids(),
-            () -> SpeedCurve.measure(forms(cluster)::writes, timing.warmup, Double.MAX_VALUE));
+            () -> WarmUpCurve.measure(formLoad(cluster)::writes, timing.warmup, Double.MAX_VALUE));
     testbed.log.print("warmed up by form writes, a second: %s", curve.rates());
-    cluster.done.add(WARM);
+    cluster.completedWarmUps.add(INITIAL_WARM_UP);
     return curve;
   }
 
   /**
    * Returns the time needed to warm up an additional kind of load on servers that are already warm.
    */
-  double shortWarmUp() {
+  double shortWarmUpSeconds() {
     return timing.warmup / 12;
   }
 
@@ -72,23 +73,23 @@ record GrowthRun(Testbed testbed, Turns turns, Timing timing, int keys) {
   }
 
   /** Runs and stores a trial of the configured length. */
-  Sample take(GrowthTurn kind, int round, Deployment system, Reading.Generator load)
+  Sample runTrial(GrowthTrial kind, int round, Deployment system, Reading.Generator load)
       throws IOException, InterruptedException {
-    return take(
+    return runTrial(
         kind.experiment, round, timing.wholeSeconds(), kind.subject, kind.title, system, load);
   }
 
   /** Runs and stores a trial that lasts until its work is complete. */
-  void takeWork(GrowthTurn kind, int round, Deployment system, Reading.Generator work)
+  void runToCompletion(GrowthTrial kind, int round, Deployment system, Reading.Generator work)
       throws IOException, InterruptedException {
-    take(kind.experiment, round, 0, kind.subject, kind.title, system, work);
+    runTrial(kind.experiment, round, 0, kind.subject, kind.title, system, work);
   }
 
   /**
    * Runs and stores a trial. The JIT compilers' CPU usage is recorded too, to show how warm the
    * servers were.
    */
-  Sample take(
+  Sample runTrial(
       Experiment experiment,
       int round,
       int seconds,
@@ -97,23 +98,27 @@ record GrowthRun(Testbed testbed, Turns turns, Timing timing, int keys) {
       Deployment system,
       Reading.Generator load)
       throws IOException, InterruptedException {
-    Reading.Generator watched =
+    Reading.Generator instrumented =
         length -> {
           long before = system.compilerNanos();
           long startNanos = System.nanoTime();
           Reading reading = load.run(length);
           double used = (double) Math.max(0, system.compilerNanos() - before);
-          return reading.with(COMPILERS, 100 * used / (System.nanoTime() - startNanos));
+          return reading.withDetail(
+              COMPILER_CPU_COLUMN, 100 * used / (System.nanoTime() - startNanos));
         };
     Sample sample =
-        turns.take(
-            experiment, round, seconds, new Entrant(subject, variant, system.pids(), watched));
+        turns.runTrial(
+            experiment,
+            round,
+            seconds,
+            new Candidate(subject, variant, system.pids(), instrumented));
     turns.add(List.of(sample));
     return sample;
   }
 
   /** Stores a result that the caller has measured. */
-  void add(GrowthTurn kind, int round, Reading reading) throws IOException {
+  void add(GrowthTrial kind, int round, Reading reading) throws IOException {
     turns.add(kind.experiment, round, kind.subject, kind.title, reading);
   }
 }

@@ -1,18 +1,18 @@
 package dev.flotilla.bench.growth;
 
 import dev.flotilla.bench.client.Reading;
-import dev.flotilla.bench.report.GrowthTurn;
+import dev.flotilla.bench.report.GrowthTrial;
 
 /**
  * Compares the cluster's estimate of a slot migration's remaining time, taken ten seconds after the
  * start, with the time that actually remained.
  */
 final class MoveForecast {
-  private static final double DUE_SECONDS = 10;
+  private static final double ESTIMATE_AT_SECONDS = 10;
 
-  private double announcedAt;
-  private long announced;
-  private double lastSeen;
+  private double estimatedAtSeconds;
+  private long estimatedSecondsLeft;
+  private double lastReportSeconds;
 
   /**
    * Records a progress report. Must be called for each report, including the one that reports
@@ -20,11 +20,11 @@ final class MoveForecast {
    *
    * @param seconds the time since the migration was requested
    */
-  void seen(double seconds, long secondsLeft) {
-    lastSeen = seconds;
-    if (seconds <= DUE_SECONDS) {
-      announcedAt = seconds;
-      announced = secondsLeft;
+  void recordProgress(double seconds, long secondsLeft) {
+    lastReportSeconds = seconds;
+    if (seconds <= ESTIMATE_AT_SECONDS) {
+      estimatedAtSeconds = seconds;
+      estimatedSecondsLeft = secondsLeft;
     }
   }
 
@@ -33,10 +33,10 @@ final class MoveForecast {
    * almost complete after ten seconds.
    */
   Reading addTo(Reading reading) {
-    return lastSeen <= DUE_SECONDS + 1
+    return lastReportSeconds <= ESTIMATE_AT_SECONDS + 1
         ? reading
         : reading
-            .with(GrowthTurn.ANNOUNCED, (double) announced)
-            .with(GrowthTurn.LEFT, lastSeen - announcedAt);
+            .withDetail(GrowthTrial.ESTIMATED_SECONDS_LEFT, (double) estimatedSecondsLeft)
+            .withDetail(GrowthTrial.ACTUAL_SECONDS_LEFT, lastReportSeconds - estimatedAtSeconds);
   }
 }

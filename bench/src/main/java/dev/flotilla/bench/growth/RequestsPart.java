@@ -20,28 +20,29 @@ record RequestsPart(GrowthRun run) {
   void measure() throws IOException, InterruptedException {
     Deployment cluster = run.warmCluster();
     BulkLoader.overHttp(cluster.address(), new BulkKeys(Scale.VALUE_BYTES))
-        .load(0, run.cachedKeys());
-    Wrk forms = run.forms(cluster);
-    int seconds = Math.max(1, (int) run.shortWarmUp());
+        .load(0, run.smallKeyCount());
+    Wrk forms = run.formLoad(cluster);
+    int seconds = Math.max(1, (int) run.shortWarmUpSeconds());
     // Warm up the writes again after the reads, which make the JVMs recompile shared code.
     forms.checkedReads(seconds);
     forms.writes(seconds);
     run.turns()
-        .repeat(
+        .runRounds(
             run.timing().rounds,
             round ->
                 run.turns()
-                    .alone(
+                    .runIsolated(
                         cluster.pids(),
                         () -> {
-                          take(Experiment.SET_COST, round, cluster, forms::writes);
-                          return take(Experiment.GET_COST, round, cluster, forms::reads);
+                          runTrial(Experiment.SET_COST, round, cluster, forms::writes);
+                          return runTrial(Experiment.GET_COST, round, cluster, forms::reads);
                         }));
   }
 
-  private Sample take(Experiment experiment, int round, Deployment cluster, Reading.Generator load)
+  private Sample runTrial(
+      Experiment experiment, int round, Deployment cluster, Reading.Generator load)
       throws IOException, InterruptedException {
     int seconds = run.timing().wholeSeconds();
-    return run.take(experiment, round, seconds, Subject.FLOTILLA, "", cluster, load);
+    return run.runTrial(experiment, round, seconds, Subject.FLOTILLA, "", cluster, load);
   }
 }

@@ -1,13 +1,13 @@
 package dev.flotilla.bench.growth;
 
+import dev.flotilla.bench.client.LocalLoadClient;
 import dev.flotilla.bench.client.Reading;
-import dev.flotilla.bench.client.Trial;
 import dev.flotilla.bench.driver.Driver;
+import dev.flotilla.bench.load.ArrivalSchedule;
 import dev.flotilla.bench.load.Dataset;
 import dev.flotilla.bench.load.LoadPlan;
 import dev.flotilla.bench.load.LoadRun;
 import dev.flotilla.bench.load.OperationSource;
-import dev.flotilla.bench.load.Pace;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.SplittableRandom;
@@ -33,7 +33,7 @@ record WriteLoad(
     ToIntFunction<SplittableRandom> nextKey,
     int clients,
     double leadInSeconds) {
-  private static final Duration WORK_LIMIT = Duration.ofDays(1);
+  private static final Duration MAX_WORK_DURATION = Duration.ofDays(1);
 
   /** An activity that runs concurrently with the load. */
   interface Work {
@@ -50,7 +50,7 @@ record WriteLoad(
   }
 
   /** Starts the work after the lead-in, and measures the load until the work completes. */
-  Reading during(Work work) throws IOException, InterruptedException {
+  Reading measureDuring(Work work) throws IOException, InterruptedException {
     CountDownLatch measuring = new CountDownLatch(1);
     AtomicBoolean ended = new AtomicBoolean();
     Consumer<LoadRun.Tick> listener =
@@ -63,7 +63,7 @@ record WriteLoad(
       Future<Reading> load =
           thread.submit(() -> {
             try {
-              return run(WORK_LIMIT.toNanos(), listener, ended::get);
+              return run(MAX_WORK_DURATION.toNanos(), listener, ended::get);
             } finally {
               measuring.countDown();
             }
@@ -87,8 +87,17 @@ record WriteLoad(
     OperationSource source =
         _ -> ended.getAsBoolean() ? null : data.set(nextKey.applyAsInt(random), random);
     LoadPlan plan =
-        new LoadPlan(drivers, clients, 1, (_, _) -> source, Pace.CLOSED, 0, leadInNanos(), nanos);
-    return Trial.reading(new LoadRun(listener, System::nanoTime).run(plan), leadInSeconds);
+        new LoadPlan(
+            drivers,
+            clients,
+            1,
+            (_, _) -> source,
+            ArrivalSchedule.CLOSED_LOOP,
+            0,
+            leadInNanos(),
+            nanos);
+    return LocalLoadClient.toReading(
+        new LoadRun(listener, System::nanoTime).run(plan), leadInSeconds);
   }
 
   private long leadInNanos() {

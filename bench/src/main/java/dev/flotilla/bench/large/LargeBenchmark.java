@@ -54,7 +54,7 @@ public final class LargeBenchmark extends Benchmark {
   }
 
   @Override
-  protected Scale plan() {
+  protected Scale validateOptions() {
     require(keys >= 1_000 && keys <= 1_000_000_000, "--keys: from 1,000 to a billion");
     require(valueBytes >= 1 && valueBytes <= 4_096, "--value-bytes: from 1 to 4,096");
     require(replicas >= 1 && replicas <= 5, "--replicas: from 1 to 5");
@@ -87,20 +87,20 @@ public final class LargeBenchmark extends Benchmark {
             replicas,
             memoryMib(),
             hardCap);
-    Processes processes = testbed.processes("large");
+    Processes processes = testbed.newProcesses("large");
     MeteredCluster cluster =
         new MeteredCluster(
             testbed.environment,
             processes,
             replicas,
             setup.memoryMib(),
-            hardCap ? testbed.limits : null);
+            hardCap ? testbed.cgroups : null);
     LargeRun run = new LargeRun(cluster, setup, testbed.log);
     try {
       run.run();
       return new LargeResult(setup, run.steps(), "");
     } catch (IOException | RuntimeException e) {
-      testbed.log.print("%serror: %s", processes.tails(), e);
+      testbed.log.print("%serror: %s", processes.logTails(), e);
       return new LargeResult(setup, run.steps(), cause(cluster, e));
     } finally {
       testbed.discard(processes);

@@ -23,7 +23,7 @@ final class LargeRun {
   private static final int SAMPLE_PERCENT = 1;
   private static final int MIN_SAMPLE = 100;
   private static final int PROGRESS_KEYS = 1_000_000;
-  private static final Duration QUIET_LIMIT = Duration.ofMinutes(5);
+  private static final Duration QUIET_TIMEOUT = Duration.ofMinutes(5);
   private static final Duration READ_TIMEOUT = Duration.ofSeconds(30);
 
   private final MeteredCluster cluster;
@@ -75,7 +75,7 @@ final class LargeRun {
       measure(Phase.READ, size, () -> reader.checkSample(size, sample, random));
       measure(Phase.COUNT, size, () -> reader.checkCount(size));
     }
-    measure(Phase.COPY, size, () -> copy(newNode));
+    measure(Phase.COPY, size, () -> copyToNewMember(newNode));
   }
 
   private void load(int first, int end) throws IOException, InterruptedException {
@@ -83,18 +83,18 @@ final class LargeRun {
     for (int from = first; from < end; from += PROGRESS_KEYS) {
       int to = Math.min(end, from + PROGRESS_KEYS);
       long startNanos = System.nanoTime();
-      long repeated = loader.load(from, to);
+      long retries = loader.load(from, to);
       cluster.checkAlive();
       log.print(
           "  %,d keys, %,.0f a second, %d batches repeated, peak of a node %d MiB",
           to,
           (to - from) * 1e9 / (System.nanoTime() - startNanos),
-          repeated,
+          retries,
           cluster.usageOfNodes().peakBytes() >> 20);
     }
   }
 
-  private void copy(int node) throws IOException, InterruptedException {
+  private void copyToNewMember(int node) throws IOException, InterruptedException {
     String name = MeteredCluster.name(node);
     cluster.startNew(node);
     cluster.command(
@@ -113,7 +113,7 @@ final class LargeRun {
     double seconds = (System.nanoTime() - startNanos) / 1e9;
     // A restart replays the WAL, so it causes compactions just as loading does.
     if (phase == Phase.LOAD || phase == Phase.RESTART) {
-      ProcessUsage.awaitQuiet(this::usage, QUIET_LIMIT);
+      ProcessUsage.awaitQuiet(this::usage, QUIET_TIMEOUT);
     }
     ProcessUsage used = usage().since(before);
     Step step =

@@ -29,18 +29,18 @@ import tools.jackson.databind.JsonNode;
  */
 final class MeteredCluster {
   /** The maximum number of nodes that may join later. */
-  static final int NEW_NODES = 2;
+  static final int MAX_NEW_NODES = 2;
 
   private static final int BALANCER = 0;
-  private static final Duration START_LIMIT = Duration.ofMinutes(5);
-  private static final Duration COMMAND_LIMIT = Duration.ofHours(2);
+  private static final Duration START_TIMEOUT = Duration.ofMinutes(5);
+  private static final Duration COMMAND_TIMEOUT = Duration.ofHours(2);
 
   private final BenchEnvironment environment;
   private final Processes processes;
   private final int replicas;
   private final int memoryMib;
-  private final @Nullable ControlGroups caps;
-  private final Path file;
+  private final @Nullable ControlGroups cgroups;
+  private final Path clusterFile;
 
   /** Two addresses per process: HTTP followed by gRPC. */
   private final List<String> addresses;
@@ -48,23 +48,23 @@ final class MeteredCluster {
   /** The running processes by node number. */
   private final Map<Integer, Process> running = new LinkedHashMap<>();
 
-  private ProcessUsage endedNodes = ProcessUsage.NONE;
-  private ProcessUsage endedBalancers = ProcessUsage.NONE;
+  private ProcessUsage killedNodesUsage = ProcessUsage.NONE;
+  private ProcessUsage killedBalancersUsage = ProcessUsage.NONE;
 
   MeteredCluster(
       BenchEnvironment environment,
       Processes processes,
       int replicas,
       int memoryMib,
-      @Nullable ControlGroups caps)
+      @Nullable ControlGroups cgroups)
       throws IOException {
     this.environment = environment;
     this.processes = processes;
     this.replicas = replicas;
     this.memoryMib = memoryMib;
-    this.caps = caps;
-    addresses = Loopback.addresses(environment.basePort(), 2 * (1 + replicas + NEW_NODES));
-    file = Files.writeString(processes.directory().resolve("cluster.yaml"), configuration());
+    this.cgroups = cgroups;
+    addresses = Loopback.addresses(environment.basePort(), 2 * (1 + replicas + MAX_NEW_NODES));
+    clusterFile = Files.writeString(processes.directory().resolve("cluster.yaml"), configuration());
   }
 
   /**
@@ -120,26 +120,26 @@ final class MeteredCluster {
   /** Starts a node with an empty disk that waits to be added to the group. */
   void startNew(int node) throws IOException, InterruptedException {
     start(node, "node", name(node), "--join=g1", "--grpc=" + grpc(node), "--http=" + http(node));
-    Path log = processes.log(name(node));
+    Path log = processes.logFile(name(node));
     await(name(node) + " serves", () -> Files.readString(log).contains(" serves: "));
   }
 
   private void start(int node, String... arguments) throws IOException {
     List<String> command = environment.flotilla(arguments);
-    command.addAll(List.of("--cluster=" + file, "--memory=" + memoryMib + "MiB"));
+    command.addAll(List.of("--cluster=" + clusterFile, "--memory=" + memoryMib + "MiB"));
     running.put(
         node,
         processes.start(
             name(node),
-            caps == null ? command : caps.limitMemory((long) memoryMib << 20, command),
+            cgroups == null ? command : cgroups.limitMemory((long) memoryMib << 20, command),
             Map.of()));
   }
 
-  private void await(String what, Await.Condition condition)
+  private void await(String description, Await.Condition condition)
       throws IOException, InterruptedException {
     Await.until(
-        what,
-        START_LIMIT,
+        description,
+        START_TIMEOUT,
         () -> {
           checkAlive();
           return condition.holds();
@@ -170,8 +170,8 @@ final class MeteredCluster {
   /** Runs a {@code flotilla} CLI command against this cluster. */
   void command(String... arguments) throws IOException, InterruptedException {
     List<String> command = environment.flotilla(arguments);
-    command.add("--cluster=" + file);
-    processes.run(arguments[0], command, Map.of(), COMMAND_LIMIT);
+    command.add("--cluster=" + clusterFile);
+    processes.run(arguments[0], command, Map.of(), COMMAND_TIMEOUT);
   }
 
   /** Kills all processes, so that the nodes have to recover from their logs. */
@@ -186,9 +186,9 @@ final class MeteredCluster {
     ProcessUsage used = ProcessUsage.of(process.pid());
     checkAlive();
     if (node == BALANCER) {
-      endedBalancers = endedBalancers.plus(used);
+      killedBalancersUsage = killedBalancersUsage.plus(used);
     } else {
-      endedNodes = endedNodes.plus(used);
+      killedNodesUsage = killedNodesUsage.plus(used);
     }
     running.remove(node);
     process.destroyForcibly().waitFor();
@@ -208,11 +208,11 @@ final class MeteredCluster {
   }
 
   ProcessUsage usageOfNodes() {
-    return endedNodes.plus(usage(false));
+    return killedNodesUsage.plus(usage(false));
   }
 
   ProcessUsage usageOfBalancer() {
-    return endedBalancers.plus(usage(true));
+    return killedBalancersUsage.plus(usage(true));
   }
 
   private ProcessUsage usage(boolean ofBalancer) {

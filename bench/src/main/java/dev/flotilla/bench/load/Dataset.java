@@ -20,7 +20,7 @@ import java.util.SplittableRandom;
  */
 public final class Dataset {
   /** Maximum number of initial keys. */
-  public static final int MAX_LOADED = 10_000_000;
+  public static final int MAX_INITIAL_KEYS = 10_000_000;
 
   private static final int TAG_DIGITS = 8;
   // Key numbers have at most eight digits. Further inserts overwrite the last key.
@@ -29,7 +29,7 @@ public final class Dataset {
       "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz-_".getBytes(US_ASCII);
 
   private final byte[] prefix;
-  private final int loaded;
+  private final int initialCount;
   private final int valueBytes;
   private final byte[] pool;
 
@@ -45,18 +45,18 @@ public final class Dataset {
    * Creates a data set.
    *
    * @param prefix the prefix of every key
-   * @param loaded the number of keys that exist before any insert
+   * @param initialCount the number of keys that exist before any insert
    * @param valueBytes the length of every value
    */
-  public Dataset(String prefix, int loaded, int valueBytes) {
-    if (loaded < 1 || loaded > MAX_LOADED || valueBytes < 0) {
-      throw new IllegalArgumentException("from 1 to " + MAX_LOADED + " keys, with values");
+  public Dataset(String prefix, int initialCount, int valueBytes) {
+    if (initialCount < 1 || initialCount > MAX_INITIAL_KEYS || valueBytes < 0) {
+      throw new IllegalArgumentException("from 1 to " + MAX_INITIAL_KEYS + " keys, with values");
     }
     this.prefix = prefix.getBytes(UTF_8);
-    this.loaded = loaded;
+    this.initialCount = initialCount;
     this.valueBytes = valueBytes;
-    this.readable = loaded;
-    this.next = loaded;
+    this.readable = initialCount;
+    this.next = initialCount;
     this.pool = new byte[Math.max(64 << 10, 2 * valueBytes)];
     SplittableRandom random = new SplittableRandom(1);
     for (int i = 0; i < pool.length; i++) {
@@ -70,7 +70,7 @@ public final class Dataset {
 
   /** Returns the number of initial keys, which are numbered from 0. */
   public int initialCount() {
-    return loaded;
+    return initialCount;
   }
 
   /**
@@ -97,12 +97,12 @@ public final class Dataset {
   }
 
   synchronized void acknowledge(int number) {
-    acknowledged.set(number - loaded);
-    readable = loaded + acknowledged.nextClearBit(readable - loaded);
+    acknowledged.set(number - initialCount);
+    readable = initialCount + acknowledged.nextClearBit(readable - initialCount);
   }
 
   public byte[] key(int number) {
-    int digits = number < MAX_LOADED ? TAG_DIGITS - 1 : TAG_DIGITS;
+    int digits = number < MAX_INITIAL_KEYS ? TAG_DIGITS - 1 : TAG_DIGITS;
     byte[] key = Arrays.copyOf(prefix, prefix.length + digits);
     putDigits(key, prefix.length, digits, number);
     return key;

@@ -30,11 +30,11 @@ final class LoadLoop implements Driver.Listener {
   private final Stats stats;
   private final LongSupplier nanoTime;
   private final BooleanSupplier stopped;
-  private final Pace pace;
+  private final ArrivalSchedule arrivals;
   private final SplittableRandom random;
 
-  private final long[] sinceNanos;
-  private int busy;
+  private final long[] operationStartNanos;
+  private int inFlight;
   private boolean exhausted;
 
   // Open loop only: idle connections, and the scheduled times of waiting operations.
@@ -64,11 +64,11 @@ final class LoadLoop implements Driver.Listener {
     this.stats = stats;
     this.nanoTime = nanoTime;
     this.stopped = stopped;
-    this.pace = plan.pace().share(plan.threads());
+    this.arrivals = plan.arrivals().dividedAmong(plan.threads());
     this.random = new SplittableRandom(plan.seed() + thread);
-    this.sinceNanos = new long[plan.connectionsOf(thread)];
+    this.operationStartNanos = new long[plan.connectionsOf(thread)];
     // Staggers the loops that share a rate.
-    this.nextDue = pace.isOpen() ? thread * 1e9 / plan.pace().perSecond() : 0;
+    this.nextDue = arrivals.isOpenLoop() ? thread * 1e9 / plan.arrivals().perSecond() : 0;
   }
 
   /**
@@ -77,20 +77,20 @@ final class LoadLoop implements Driver.Listener {
    */
   void run() throws IOException {
     startNanos = nanoTime.getAsLong();
-    for (int connection = 0; connection < sinceNanos.length; connection++) {
-      freed(connection);
+    for (int connection = 0; connection < operationStartNanos.length; connection++) {
+      onConnectionFree(connection);
     }
-    while (pace.isOpen() && !ended()) {
+    while (arrivals.isOpenLoop() && !isFinished()) {
       long untilNextNanos = startDueOperations();
-      stats.waiting(backlog.size());
+      stats.backlogSize(backlog.size());
       driver.poll(Math.clamp(untilNextNanos, 0, POLL_NANOS), this);
     }
-    while (busy > 0) {
+    while (inFlight > 0) {
       driver.poll(POLL_NANOS, this);
     }
   }
 
-  private boolean ended() {
+  private boolean isFinished() {
     return exhausted || stopped.getAsBoolean();
   }
 
@@ -99,21 +99,21 @@ final class LoadLoop implements Driver.Listener {
     long elapsed = nanoTime.getAsLong() - startNanos;
     while (nextDue <= elapsed && !exhausted) {
       long due = startNanos + (long) nextDue;
-      nextDue += pace.gapNanos(random);
-      boolean isStarted = !free.isEmpty() || backlog.size() < pace.backlog();
-      stats.due(isStarted);
+      nextDue += arrivals.nextIntervalNanos(random);
+      boolean accepted = !free.isEmpty() || backlog.size() < arrivals.backlog();
+      stats.scheduled(accepted);
       if (!free.isEmpty()) {
         begin(free.pop(), due);
-      } else if (isStarted) {
+      } else if (accepted) {
         backlog.add(due);
       }
     }
     return (long) Math.ceil(nextDue - elapsed);
   }
 
-  private void freed(int connection) {
-    if (pace.isOpen()) {
-      if (backlog.isEmpty() || ended()) {
+  private void onConnectionFree(int connection) {
+    if (arrivals.isOpenLoop()) {
+      if (backlog.isEmpty() || isFinished()) {
         free.push(connection);
       } else {
         begin(connection, backlog.remove());
@@ -123,33 +123,33 @@ final class LoadLoop implements Driver.Listener {
     }
   }
 
-  private void begin(int connection, long since) {
+  private void begin(int connection, long startedAtNanos) {
     LoadOperation next = source.next(connection);
     if (next == null) {
       exhausted = true;
       return;
     }
-    busy++;
-    sinceNanos[connection] = since;
+    inFlight++;
+    operationStartNanos[connection] = startedAtNanos;
     driver.submit(connection, next);
   }
 
   @Override
-  public void answered(int connection, LoadOperation operation, CheckedAnswer answer) {
-    OperationFailure failure = answer.failure();
+  public void onResponse(int connection, LoadOperation operation, CheckedAnswer response) {
+    OperationFailure failure = response.failure();
     if (failure == null) {
-      LoadOperation more = source.succeeded(connection, answer);
-      if (more != null) {
-        driver.submit(connection, more);
+      LoadOperation followUp = source.onSuccess(connection, response);
+      if (followUp != null) {
+        driver.submit(connection, followUp);
         return;
       }
-      long latency = nanoTime.getAsLong() - sinceNanos[connection];
-      stats.succeeded(operation.kind(), latency, answer.group());
+      long latency = nanoTime.getAsLong() - operationStartNanos[connection];
+      stats.recordSuccess(operation.kind(), latency, response.group());
     } else {
-      stats.failed(failure);
-      source.failed(connection, operation);
+      stats.recordFailure(failure);
+      source.onFailure(connection, operation);
     }
-    busy--;
-    freed(connection);
+    inFlight--;
+    onConnectionFree(connection);
   }
 }

@@ -8,7 +8,7 @@ import dev.flotilla.bench.driver.Driver;
  * @param drivers opens each thread's connections to the database
  * @param connections the total number of simulated clients
  * @param threads the number of load threads; one can saturate a two-core database
- * @param pace the schedule on which operations start
+ * @param arrivals the schedule on which operations start
  * @param seed the random seed for the arrival times of an open loop
  * @param warmupNanos the duration of the unmeasured warm-up
  */
@@ -17,7 +17,7 @@ public record LoadPlan(
     int connections,
     int threads,
     OperationSource.Factory source,
-    Pace pace,
+    ArrivalSchedule arrivals,
     long seed,
     long warmupNanos,
     long measureNanos) {

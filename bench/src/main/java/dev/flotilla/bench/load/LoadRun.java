@@ -29,7 +29,7 @@ public record LoadRun(Consumer<LoadRun.Tick> listener, LongSupplier nanoTime) {
   private static final long LOAD_TIMEOUT_NANOS = 1_800 * TICK_NANOS;
 
   /** The number of responses needed to compute a 99th percentile. */
-  private static final int MIN_ANSWERS = 100;
+  private static final int MIN_RESPONSES = 100;
 
   private static final long MAX_EXTENSION_NANOS = 15 * TICK_NANOS;
 
@@ -66,7 +66,15 @@ public record LoadRun(Consumer<LoadRun.Tick> listener, LongSupplier nanoTime) {
   void load(Driver.Factory drivers, int threads, OperationSource.Factory source, long timeoutNanos)
       throws IOException, InterruptedException {
     LoadPlan plan =
-        new LoadPlan(drivers, LOAD_CONNECTIONS, threads, source, Pace.CLOSED, 0, 0, timeoutNanos);
+        new LoadPlan(
+            drivers,
+            LOAD_CONNECTIONS,
+            threads,
+            source,
+            ArrivalSchedule.CLOSED_LOOP,
+            0,
+            0,
+            timeoutNanos);
     try (Loops loops = new Loops(plan)) {
       Stats stats = new Stats();
       runPhase(loops, Phase.LOAD, timeoutNanos, stats);
@@ -112,23 +120,25 @@ public record LoadRun(Consumer<LoadRun.Tick> listener, LongSupplier nanoTime) {
     long last = startNanos;
     boolean done = false;
     while (!done) {
-      long left = lengthNanos - (last - startNanos);
+      long remainingNanos = lengthNanos - (last - startNanos);
       boolean extended =
           phase == Phase.MEASURE
-              && total.successes() + total.failureCount() < MIN_ANSWERS
-              && -left < MAX_EXTENSION_NANOS;
-      if (left <= 0 && !extended) {
+              && total.successes() + total.failureCount() < MIN_RESPONSES
+              && -remainingNanos < MAX_EXTENSION_NANOS;
+      if (remainingNanos <= 0 && !extended) {
         break;
       }
-      done = loops.awaitDone(left > 0 ? Math.min(TICK_NANOS, left) : TICK_NANOS / 10);
+      done =
+          loops.awaitDone(
+              remainingNanos > 0 ? Math.min(TICK_NANOS, remainingNanos) : TICK_NANOS / 10);
       long now = nanoTime.getAsLong();
       Stats interval = new Stats();
-      loops.stats.forEach(interval::take);
-      long took = Math.max(1, now - last);
-      perSecond.add(Math.round(interval.successes() * 1e9 / took));
-      listener.accept(new Tick(phase, now - startNanos, took, interval));
-      total.take(interval);
-      total.waiting(interval.waiting());
+      loops.stats.forEach(interval::drainFrom);
+      long intervalNanos = Math.max(1, now - last);
+      perSecond.add(Math.round(interval.successes() * 1e9 / intervalNanos));
+      listener.accept(new Tick(phase, now - startNanos, intervalNanos, interval));
+      total.drainFrom(interval);
+      total.backlogSize(interval.backlogSize());
       last = now;
     }
     return perSecond;
@@ -158,17 +168,17 @@ public record LoadRun(Consumer<LoadRun.Tick> listener, LongSupplier nanoTime) {
       List<CompletableFuture<Void>> all = new ArrayList<>();
       for (int i = 0; i < plan.threads(); i++) {
         int thread = i;
-        Stats own = new Stats();
-        stats.add(own);
-        all.add(CompletableFuture.runAsync(() -> drive(plan, thread, own), threads));
+        Stats threadStats = new Stats();
+        stats.add(threadStats);
+        all.add(CompletableFuture.runAsync(() -> runLoop(plan, thread, threadStats), threads));
       }
       running = CompletableFuture.allOf(all.toArray(CompletableFuture<?>[]::new));
     }
 
-    private void drive(LoadPlan plan, int thread, Stats own) {
+    private void runLoop(LoadPlan plan, int thread, Stats threadStats) {
       try (Driver driver = plan.drivers().open(plan.connectionsOf(thread))) {
         opened.countDown();
-        new LoadLoop(plan, thread, driver, own, nanoTime, () -> stopped).run();
+        new LoadLoop(plan, thread, driver, threadStats, nanoTime, () -> stopped).run();
         reconnects.addAndGet(driver.reconnects());
       } catch (IOException | RuntimeException e) {
         stopped = true; // stops the other loops too

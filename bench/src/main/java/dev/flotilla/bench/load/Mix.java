@@ -17,7 +17,7 @@ public enum Mix {
   SET(Distribution.UNIFORM, 0, 100, 0, 0),
   GET(Distribution.UNIFORM, 100, 0, 0, 0);
 
-  enum Choice {
+  enum OperationType {
     READ,
     UPDATE,
     INSERT,
@@ -63,14 +63,14 @@ public enum Mix {
   }
 
   /** Returns the operation type for a uniform random number in [0, 100). */
-  Choice choose(int draw) {
+  OperationType choose(int draw) {
     if (draw < reads) {
-      return Choice.READ;
+      return OperationType.READ;
     } else if (draw < reads + updates) {
-      return Choice.UPDATE;
+      return OperationType.UPDATE;
     } else if (draw < reads + updates + inserts) {
-      return Choice.INSERT;
+      return OperationType.INSERT;
     }
-    return draw < reads + updates + inserts + scans ? Choice.SCAN : Choice.MODIFY;
+    return draw < reads + updates + inserts + scans ? OperationType.SCAN : OperationType.MODIFY;
   }
 }

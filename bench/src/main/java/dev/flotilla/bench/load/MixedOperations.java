@@ -70,8 +70,8 @@ final class MixedOperations implements OperationSource {
   }
 
   @Override
-  public @Nullable LoadOperation succeeded(int connection, CheckedAnswer answer) {
-    String cursor = answer.cursor();
+  public @Nullable LoadOperation onSuccess(int connection, CheckedAnswer response) {
+    String cursor = response.cursor();
     if (cursor != null) {
       addScanStart(cursor);
     }
@@ -82,11 +82,11 @@ final class MixedOperations implements OperationSource {
     Integer read = modifying.remove(connection);
     return read == null
         ? null
-        : new LoadOperation.SetIf(data.key(read), data.value(read, random), answer.revision());
+        : new LoadOperation.SetIf(data.key(read), data.value(read, random), response.revision());
   }
 
   @Override
-  public void failed(int connection, LoadOperation operation) {
+  public void onFailure(int connection, LoadOperation operation) {
     modifying.remove(connection);
     Integer inserted = inserting.remove(connection);
     if (inserted != null) {

@@ -32,24 +32,24 @@ public interface OperationSource {
    * @return the follow-up operation, such as the write of a read-modify-write, or null if there is
    *     none
    */
-  default @Nullable LoadOperation succeeded(int connection, CheckedAnswer answer) {
+  default @Nullable LoadOperation onSuccess(int connection, CheckedAnswer response) {
     return null;
   }
 
-  default void failed(int connection, LoadOperation operation) {}
+  default void onFailure(int connection, LoadOperation operation) {}
 
   /**
    * Returns sources that generate operations in the proportions of a mix. All threads and runs
    * against the same database share the data set.
    */
   static Factory mixed(Mix mix, Distribution distribution, Dataset data, long seed) {
-    return (thread, _) -> new MixedOperations(mix, distribution, data, stream(seed, thread));
+    return (thread, _) -> new MixedOperations(mix, distribution, data, randomFor(seed, thread));
   }
 
   /** Returns sources that together write every key once. Failed writes are retried. */
   static Factory everyKey(Dataset data, long seed) {
     return (thread, threads) -> {
-      SplittableRandom random = stream(seed, thread);
+      SplittableRandom random = randomFor(seed, thread);
       // The queue holds at most one operation per connection.
       Deque<LoadOperation> retries = new ArrayDeque<>();
       return new OperationSource() {
@@ -66,14 +66,14 @@ public interface OperationSource {
         }
 
         @Override
-        public void failed(int connection, LoadOperation operation) {
+        public void onFailure(int connection, LoadOperation operation) {
           retries.add(operation);
         }
       };
     };
   }
 
-  private static SplittableRandom stream(long seed, int thread) {
+  private static SplittableRandom randomFor(long seed, int thread) {
     return new SplittableRandom(seed + 0x9E37_79B9_7F4A_7C15L * (thread + 1));
   }
 }

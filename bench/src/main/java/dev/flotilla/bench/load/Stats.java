@@ -27,9 +27,9 @@ public final class Stats {
   private final Map<String, Failures> failures = new TreeMap<>();
   private final long[] groups = new long[MAX_GROUPS];
   private long conflicts;
-  private long due;
-  private long notStarted;
-  private long waiting;
+  private long scheduled;
+  private long dropped;
+  private long backlogSize;
 
   private static Histogram histogram() {
     return new Histogram(1_000, MAX_LATENCY_NANOS, 3);
@@ -40,7 +40,7 @@ public final class Stats {
    *
    * @param group the Raft group that served the operation, or 0 if unknown
    */
-  public synchronized void succeeded(LoadOperation.Kind kind, long latencyNanos, int group) {
+  public synchronized void recordSuccess(LoadOperation.Kind kind, long latencyNanos, int group) {
     latencies
         .computeIfAbsent(kind, _ -> histogram())
         .recordValue(Math.clamp(latencyNanos, 0, MAX_LATENCY_NANOS));
@@ -48,7 +48,7 @@ public final class Stats {
   }
 
   /** Counts a failure. Conflicts of conditional writes are expected and counted separately. */
-  public synchronized void failed(OperationFailure failure) {
+  public synchronized void recordFailure(OperationFailure failure) {
     if (failure.isConflict()) {
       conflicts++;
     } else {
@@ -67,23 +67,23 @@ public final class Stats {
   /**
    * Counts a scheduled operation of an open loop.
    *
-   * @param isStarted whether the operation got a client or a place in the backlog, rather than
-   *     being dropped
+   * @param accepted whether the operation got a client or a place in the backlog, rather than being
+   *     dropped
    */
-  synchronized void due(boolean isStarted) {
-    due++;
-    notStarted += isStarted ? 0 : 1;
+  synchronized void scheduled(boolean accepted) {
+    scheduled++;
+    dropped += accepted ? 0 : 1;
   }
 
-  synchronized void waiting(long operations) {
-    waiting = operations;
+  synchronized void backlogSize(long operations) {
+    backlogSize = operations;
   }
 
   /**
    * Adds the other instance's statistics to this one, and resets them there, except for the backlog
    * size.
    */
-  synchronized void take(Stats other) {
+  synchronized void drainFrom(Stats other) {
     synchronized (other) {
       other.latencies.forEach((kind, more) -> {
         if (more.getTotalCount() > 0) {
@@ -98,12 +98,12 @@ public final class Stats {
         other.groups[group] = 0;
       }
       conflicts += other.conflicts;
-      due += other.due;
-      notStarted += other.notStarted;
-      waiting += other.waiting;
+      scheduled += other.scheduled;
+      dropped += other.dropped;
+      backlogSize += other.backlogSize;
       other.conflicts = 0;
-      other.due = 0;
-      other.notStarted = 0;
+      other.scheduled = 0;
+      other.dropped = 0;
     }
   }
 
@@ -149,17 +149,17 @@ public final class Stats {
   }
 
   /** Returns the number of operations that open loops have scheduled. */
-  public synchronized long due() {
-    return due;
+  public synchronized long scheduled() {
+    return scheduled;
   }
 
   /** Returns the number of scheduled operations that were dropped because the backlog was full. */
-  public synchronized long notStarted() {
-    return notStarted;
+  public synchronized long dropped() {
+    return dropped;
   }
 
   /** Returns the number of scheduled operations that are waiting for a free client. */
-  public synchronized long waiting() {
-    return waiting;
+  public synchronized long backlogSize() {
+    return backlogSize;
   }
 }

@@ -26,8 +26,8 @@ final class FlotillaCluster implements GrowingCluster, AutoCloseable {
   private final GroupsApi groups;
   private final Path directory;
   private final FlotillaClient client;
-  private final List<Integer> before;
-  private List<Integer> after = List.of();
+  private final List<Integer> ownersBefore;
+  private List<Integer> ownersAfter = List.of();
   private List<Long> pausesMillis = List.of();
 
   /**
@@ -39,18 +39,18 @@ final class FlotillaCluster implements GrowingCluster, AutoCloseable {
     this.balancer = balancer;
     this.groups = new GroupsApi(balancer);
     this.directory = directory;
-    before = owners();
+    ownersBefore = owners();
     client = FlotillaClient.connect("http://" + balancer);
   }
 
   /** Returns the group that owned each slot at the start. */
-  List<Integer> before() {
-    return before;
+  List<Integer> ownersBefore() {
+    return ownersBefore;
   }
 
   /** Returns the group that owned each slot after {@link #grow}. */
-  List<Integer> after() {
-    return after;
+  List<Integer> ownersAfter() {
+    return ownersAfter;
   }
 
   /**
@@ -83,7 +83,7 @@ final class FlotillaCluster implements GrowingCluster, AutoCloseable {
   public void grow() throws IOException, InterruptedException {
     groups.add(GROUP);
     groups.await("the group has its slots", GroupsApi.Progress::done);
-    after = owners();
+    ownersAfter = owners();
     pausesMillis = loggedPauses();
   }
 

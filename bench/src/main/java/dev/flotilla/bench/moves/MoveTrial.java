@@ -25,9 +25,9 @@ import org.HdrHistogram.Histogram;
  */
 final class MoveTrial {
   /** The client-side statistics of the requests that began during one phase of the run. */
-  static final class Period {
+  static final class PhaseStats {
     final Histogram micros = new ConcurrentHistogram(2);
-    final AtomicLongArray longestMicrosBySlot = new AtomicLongArray(Slots.COUNT);
+    final AtomicLongArray maxMicrosBySlot = new AtomicLongArray(Slots.COUNT);
     final LongAdder errors = new LongAdder();
     final AtomicReference<String> firstError = new AtomicReference<>("");
     double seconds;
@@ -37,13 +37,13 @@ final class MoveTrial {
     }
   }
 
-  record Result(Period before, Period during, double shrinkSeconds) {}
+  record Result(PhaseStats before, PhaseStats during, double shrinkSeconds) {}
 
   private interface Step {
     void run() throws IOException, InterruptedException;
   }
 
-  private interface Work {
+  private interface ClientTask {
     void run(int client, GrowingCluster.Client connection) throws IOException;
   }
 
@@ -54,7 +54,7 @@ final class MoveTrial {
   private final int clients;
   private final String padding;
   private final int[] versions;
-  private volatile Period period = new Period();
+  private volatile PhaseStats currentPhase = new PhaseStats();
   private volatile boolean stopped;
 
   MoveTrial(GrowingCluster cluster, int keys, int valueBytes, int clients) {
@@ -78,10 +78,10 @@ final class MoveTrial {
 
   Result run(Duration warmup, Duration baseline) throws IOException, InterruptedException {
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-      join(start(threads, this::fill));
+      join(start(threads, this::preload));
       List<Future<?>> load = start(threads, this::load);
-      Period before;
-      Period during;
+      PhaseStats before;
+      PhaseStats during;
       try {
         Thread.sleep(warmup);
         before = measure(() -> Thread.sleep(baseline));
@@ -96,24 +96,24 @@ final class MoveTrial {
     }
   }
 
-  private Period measure(Step step) throws IOException, InterruptedException {
-    Period measured = new Period();
-    period = measured;
+  private PhaseStats measure(Step step) throws IOException, InterruptedException {
+    PhaseStats measured = new PhaseStats();
+    currentPhase = measured;
     long startNanos = System.nanoTime();
     step.run();
     measured.seconds = (System.nanoTime() - startNanos) / 1e9;
-    period = new Period();
+    currentPhase = new PhaseStats();
     return measured;
   }
 
-  private List<Future<?>> start(ExecutorService threads, Work work) {
+  private List<Future<?>> start(ExecutorService threads, ClientTask task) {
     List<Future<?>> started = new ArrayList<>();
     for (int i = 0; i < clients; i++) {
       int client = i;
       started.add(
           threads.submit(() -> {
             try (GrowingCluster.Client connection = cluster.connect()) {
-              work.run(client, connection);
+              task.run(client, connection);
             }
             return client;
           }));
@@ -131,7 +131,7 @@ final class MoveTrial {
     }
   }
 
-  private void fill(int client, GrowingCluster.Client connection) throws IOException {
+  private void preload(int client, GrowingCluster.Client connection) throws IOException {
     for (int number = client; number < versions.length; number += clients) {
       connection.set(key(number), value(0));
     }
@@ -155,7 +155,7 @@ final class MoveTrial {
     int version = 0;
     while (!stopped) {
       int number = client + clients * random.nextInt(versions.length / clients);
-      Period current = period;
+      PhaseStats current = currentPhase;
       long startNanos = System.nanoTime();
       try {
         if (random.nextBoolean()) {
@@ -167,7 +167,7 @@ final class MoveTrial {
         }
         long micros = (System.nanoTime() - startNanos) / 1_000;
         current.micros.recordValue(micros);
-        current.longestMicrosBySlot.accumulateAndGet(slotOf(number), micros, Math::max);
+        current.maxMicrosBySlot.accumulateAndGet(slotOf(number), micros, Math::max);
       } catch (IOException | RuntimeException e) {
         current.errors.increment();
         current.firstError.updateAndGet(first -> first.isEmpty() ? e.toString() : first);

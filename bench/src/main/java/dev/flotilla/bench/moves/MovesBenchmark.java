@@ -15,7 +15,7 @@ import dev.flotilla.bench.testbed.Scale;
 import dev.flotilla.bench.testbed.Testbed;
 import dev.flotilla.bench.testbed.Testbed.Kind;
 import dev.flotilla.bench.testbed.Timing;
-import dev.flotilla.bench.testbed.Turns;
+import dev.flotilla.bench.testbed.TrialRunner;
 import dev.flotilla.slot.Slots;
 import java.io.IOException;
 import java.util.List;
@@ -37,7 +37,7 @@ import picocli.CommandLine.Option;
       "The load is measured for --seconds before the group is added. Exit code 1 when a request to Flotilla failed."
     })
 public final class MovesBenchmark extends Benchmark {
-  private static final int VALKEY_PORTS = 100;
+  private static final int VALKEY_PORT_OFFSET = 100;
 
   @Mixin private Timing timing = new Timing(1, 20, 60);
 
@@ -67,7 +67,7 @@ public final class MovesBenchmark extends Benchmark {
   }
 
   @Override
-  protected Scale plan() {
+  protected Scale validateOptions() {
     require(
         groups >= 1 && groups <= 16 && clients >= 1 && keys >= clients && valueBytes >= 16,
         "It needs 1 to 16 groups, a key for each client and values of 16 bytes.");
@@ -79,8 +79,8 @@ public final class MovesBenchmark extends Benchmark {
     int exitCode =
         run(
             builds,
-            (testbed, turns) ->
-                turns.repeat(timing.rounds, round -> trials(testbed, turns, round)));
+            (testbed, runner) ->
+                runner.runRounds(timing.rounds, round -> runRound(testbed, runner, round)));
     return requestFailed ? ExitCode.SOFTWARE : exitCode;
   }
 
@@ -88,7 +88,7 @@ public final class MovesBenchmark extends Benchmark {
    * Runs one round. Flotilla always goes first, because Valkey is configured with Flotilla's slot
    * assignments.
    */
-  private void trials(Testbed testbed, Turns turns, int round)
+  private void runRound(Testbed testbed, TrialRunner runner, int round)
       throws IOException, InterruptedException {
     Deployment deployment = testbed.start(Kind.SERVERS, new FlotillaStarter(groups, memoryMib()));
     List<Integer> before;
@@ -97,18 +97,18 @@ public final class MovesBenchmark extends Benchmark {
         new FlotillaCluster(deployment.address(), deployment.processes.directory())) {
       MoveTrial.Result result = trial(flotilla);
       requestFailed |= result.before().errors.sum() + result.during().errors.sum() > 0;
-      before = flotilla.before();
-      after = flotilla.after();
-      new Outcome(turns, testbed.log, round, Subject.FLOTILLA, before, after)
+      before = flotilla.ownersBefore();
+      after = flotilla.ownersAfter();
+      new ResultRecorder(runner, testbed.log, round, Subject.FLOTILLA, before, after)
           .store(result, flotilla.pausesMillis(), keys, valueBytes);
     }
     testbed.keepOnly(Set.of());
     if (!valkey.isEmpty()) {
-      Processes processes = testbed.processes("valkey");
+      Processes processes = testbed.newProcesses("valkey");
       ValkeyCluster cluster =
-          new ValkeyCluster(before, after, testbed.environment.basePort() + VALKEY_PORTS);
+          new ValkeyCluster(before, after, testbed.environment.basePort() + VALKEY_PORT_OFFSET);
       cluster.start(valkey, processes);
-      new Outcome(turns, testbed.log, round, Subject.VALKEY, before, after)
+      new ResultRecorder(runner, testbed.log, round, Subject.VALKEY, before, after)
           .store(trial(cluster), List.of(), keys, valueBytes);
       testbed.discard(processes);
     }
@@ -125,8 +125,8 @@ public final class MovesBenchmark extends Benchmark {
    * @param before the group that owns each slot before a group is added
    * @param after the group that owns each slot afterwards
    */
-  private record Outcome(
-      Turns turns,
+  private record ResultRecorder(
+      TrialRunner runner,
       RunLog log,
       int round,
       Subject system,
@@ -135,68 +135,70 @@ public final class MovesBenchmark extends Benchmark {
 
     void store(MoveTrial.Result result, List<Long> pausesMillis, int keys, int valueBytes)
         throws IOException {
-      turns.add(Experiment.MOVES, round, system, "before", reading(result.before()));
-      turns.add(
+      runner.add(Experiment.MOVES, round, system, "before", reading(result.before()));
+      runner.add(
           Experiment.MOVES,
           round,
           system,
           "during",
-          with(reading(result.during()), "logged pause", pausesMillis, 1));
-      int[] moved = IntStream.range(0, keys).filter(key -> moves(MoveTrial.slotOf(key))).toArray();
+          withPercentiles(reading(result.during()), "logged pause", pausesMillis, 1));
+      int[] moved =
+          IntStream.range(0, keys).filter(key -> isMigrated(MoveTrial.slotOf(key))).toArray();
       double megabytes =
           IntStream.of(moved).mapToLong(key -> MoveTrial.key(key).length() + valueBytes).sum()
               / 1e6;
       double seconds = result.shrinkSeconds();
-      turns.add(
+      runner.add(
           Experiment.MOVES_BACK,
           round,
           system,
           "",
           new Reading(moved.length / seconds, seconds, 0, 0, 0, 0)
-              .with("slots", (double) movingSlots().count())
-              .with("keys", moved.length)
-              .with("MB", megabytes)
-              .with("MB a second", megabytes / seconds));
+              .withDetail("slots", (double) movingSlots().count())
+              .withDetail("keys", moved.length)
+              .withDetail("MB", megabytes)
+              .withDetail("MB a second", megabytes / seconds));
     }
 
-    private boolean moves(int slot) {
+    private boolean isMigrated(int slot) {
       return !before.get(slot).equals(after.get(slot));
     }
 
     private IntStream movingSlots() {
-      return IntStream.range(0, Slots.COUNT).filter(this::moves);
+      return IntStream.range(0, Slots.COUNT).filter(this::isMigrated);
     }
 
-    private Reading reading(MoveTrial.Period period) {
-      if (period.errors.sum() > 0) {
-        log.print("the first error: %s", period.firstError.get());
+    private Reading reading(MoveTrial.PhaseStats phase) {
+      if (phase.errors.sum() > 0) {
+        log.print("the first error: %s", phase.firstError.get());
       }
       Reading reading =
           new Reading(
-              period.perSecond(),
-              period.seconds,
+              phase.perSecond(),
+              phase.seconds,
               0,
-              period.micros.getValueAtPercentile(50) / 1e3,
-              period.micros.getValueAtPercentile(99) / 1e3,
-              period.errors.sum());
+              phase.micros.getValueAtPercentile(50) / 1e3,
+              phase.micros.getValueAtPercentile(99) / 1e3,
+              phase.errors.sum());
       List<Long> longest =
           movingSlots()
-              .mapToObj(period.longestMicrosBySlot::get)
+              .mapToObj(phase.maxMicrosBySlot::get)
               .filter(micros -> micros > 0)
               .sorted()
               .toList();
-      return with(reading, "longest request of a moving slot", longest, 1e3);
+      return withPercentiles(reading, "longest request of a moving slot", longest, 1e3);
     }
 
-    private static Reading with(Reading reading, String name, List<Long> sorted, double perMilli) {
+    private static Reading withPercentiles(
+        Reading reading, String name, List<Long> sorted, double unitsPerMilli) {
       return sorted.isEmpty()
           ? reading
           : reading
-              .with(name + ": p50, ms", sorted.get(sorted.size() / 2) / perMilli)
-              .with(
+              .withDetail(name + ": p50, ms", sorted.get(sorted.size() / 2) / unitsPerMilli)
+              .withDetail(
                   name + ": p99, ms",
-                  sorted.get(Math.ceilDiv(sorted.size() * 99, 100) - 1) / perMilli)
-              .with(name + ": worst, ms", sorted.getLast() / perMilli);
+                  sorted.get(Math.ceilDiv(sorted.size() * 99, 100) - 1) / unitsPerMilli)
+              .withDetail(name + ": worst, ms", sorted.getLast() / unitsPerMilli);
     }
   }
 }

@@ -96,7 +96,7 @@ final class ValkeyCluster implements GrowingCluster {
     command.addAll(List.of("--repl-diskless-sync-delay", "0"));
     Process server = processes.start("valkey-" + port, command, Map.of());
     // Check the process id, so that an unrelated server on the same port is never reconfigured.
-    String itself = "process_id:" + server.pid() + "\r";
+    String expectedPidLine = "process_id:" + server.pid() + "\r";
     Await.until(
         "Valkey answers",
         () -> {
@@ -104,7 +104,7 @@ final class ValkeyCluster implements GrowingCluster {
             throw new IOException("Valkey did not start on port " + port);
           }
           try {
-            return admin(port, List.of("INFO", "server")).contains(itself);
+            return admin(port, List.of("INFO", "server")).contains(expectedPidLine);
           } catch (ConnectException e) {
             return false;
           }
@@ -187,10 +187,10 @@ final class ValkeyCluster implements GrowingCluster {
 
   @Override
   public Client connect() {
-    return new Redirecting();
+    return new RedirectingClient();
   }
 
-  private final class Redirecting implements Client {
+  private final class RedirectingClient implements Client {
     private final Map<Integer, RespConnection> connections = new HashMap<>();
 
     @Override

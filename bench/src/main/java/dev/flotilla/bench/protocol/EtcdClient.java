@@ -55,24 +55,26 @@ public record EtcdClient(List<ManagedChannel> channels, Duration timeout)
   }
 
   @Override
-  public void call(int connection, LoadOperation operation, Consumer<CheckedAnswer> answer) {
+  public void call(int connection, LoadOperation operation, Consumer<CheckedAnswer> callback) {
     KVGrpc.KVFutureStub stub =
         KVGrpc.newFutureStub(channels.get(connection % channels.size())).withDeadlineAfter(timeout);
     ByteString key = ByteString.copyFrom(operation.key());
     switch (operation) {
       case LoadOperation.Set set ->
-          answer(stub.put(put(key, set.value())), put -> written(put.getHeader()), answer);
+          completeWhenDone(
+              stub.put(put(key, set.value())), put -> checkWrite(put.getHeader()), callback);
       case LoadOperation.SetIf set ->
-          answer(stub.txn(putIf(key, set)), EtcdClient::checkTransaction, answer);
+          completeWhenDone(stub.txn(putIf(key, set)), EtcdClient::checkTransaction, callback);
       case LoadOperation.Get get ->
-          answer(
+          completeWhenDone(
               stub.range(RangeRequest.newBuilder().setKey(key).build()),
               response -> check(get, response),
-              answer);
+              callback);
       case LoadOperation.Both _, LoadOperation.Transfer _, LoadOperation.Pipeline _ ->
           throw new IllegalArgumentException("this driver sends no transactions or pipelines");
       case LoadOperation.Scan scan ->
-          answer(stub.range(range(key, scan)), response -> check(scan, response), answer);
+          completeWhenDone(
+              stub.range(range(key, scan)), response -> check(scan, response), callback);
     }
   }
 
@@ -102,13 +104,13 @@ public record EtcdClient(List<ManagedChannel> channels, Duration timeout)
         .build();
   }
 
-  private static <T> void answer(
+  private static <T> void completeWhenDone(
       ListenableFuture<T> response,
       Function<T, CheckedAnswer> check,
-      Consumer<CheckedAnswer> answer) {
+      Consumer<CheckedAnswer> callback) {
     response.addListener(
         () ->
-            answer.accept(
+            callback.accept(
                 response.state() == Future.State.SUCCESS
                     ? check.apply(response.resultNow())
                     : failed(Status.fromThrowable(response.exceptionNow()))),
@@ -120,33 +122,36 @@ public record EtcdClient(List<ManagedChannel> channels, Duration timeout)
   }
 
   /** Validates a write's response, which must carry the store's new revision. */
-  private static CheckedAnswer written(ResponseHeader header) {
+  private static CheckedAnswer checkWrite(ResponseHeader header) {
     return header.getRevision() > 0
         ? CheckedAnswer.succeeded(0, header.getRevision())
         : CheckedAnswer.mismatch("an answer without a revision");
   }
 
-  private static CheckedAnswer checkTransaction(TxnResponse answer) {
-    return answer.getSucceeded()
-        ? written(answer.getHeader())
+  private static CheckedAnswer checkTransaction(TxnResponse response) {
+    return response.getSucceeded()
+        ? checkWrite(response.getHeader())
         : CheckedAnswer.conflict("another revision");
   }
 
-  private static CheckedAnswer check(LoadOperation.Get get, RangeResponse answer) {
-    return answer.getKvsCount() == 1
+  private static CheckedAnswer check(LoadOperation.Get get, RangeResponse response) {
+    return response.getKvsCount() == 1
         ? CheckedAnswer.ofValue(
-            get, answer.getKvs(0).getValue().toByteArray(), 0, answer.getKvs(0).getModRevision())
-        : CheckedAnswer.mismatch(answer.getKvsCount() + " values");
+            get,
+            response.getKvs(0).getValue().toByteArray(),
+            0,
+            response.getKvs(0).getModRevision())
+        : CheckedAnswer.mismatch(response.getKvsCount() + " values");
   }
 
-  private static CheckedAnswer check(LoadOperation.Scan scan, RangeResponse answer) {
-    int count = answer.getKvsCount();
-    if (count > scan.limit() || answer.getMore() && count < scan.limit()) {
+  private static CheckedAnswer check(LoadOperation.Scan scan, RangeResponse response) {
+    int count = response.getKvsCount();
+    if (count > scan.limit() || response.getMore() && count < scan.limit()) {
       return CheckedAnswer.mismatch(count + " keys");
     }
     // The cursor is the smallest key after the last one returned.
     String cursor =
-        answer.getMore() ? answer.getKvs(count - 1).getKey().toStringUtf8() + '\0' : null;
+        response.getMore() ? response.getKvs(count - 1).getKey().toStringUtf8() + '\0' : null;
     return new CheckedAnswer(0, 0, cursor, null);
   }
 

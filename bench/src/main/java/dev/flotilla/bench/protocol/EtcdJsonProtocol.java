@@ -18,7 +18,7 @@ import tools.jackson.databind.json.JsonMapper;
 public final class EtcdJsonProtocol extends HttpProtocol {
   private static final JsonMapper JSON = JsonMapper.builder().build();
 
-  private record Answer(@Nullable JsonNode header, @Nullable List<KeyValue> kvs) {
+  private record ResponseBody(@Nullable JsonNode header, @Nullable List<KeyValue> kvs) {
     record KeyValue(byte[] value) {}
   }
 
@@ -29,7 +29,7 @@ public final class EtcdJsonProtocol extends HttpProtocol {
   @Override
   public void encode(LoadOperation operation, ByteBuf out) {
     boolean isSet = operation instanceof LoadOperation.Set;
-    Map<String, byte[]> members =
+    Map<String, byte[]> fields =
         operation instanceof LoadOperation.Set set
             ? Map.of("key", set.key(), "value", set.value())
             : Map.of("key", operation.key());
@@ -37,16 +37,16 @@ public final class EtcdJsonProtocol extends HttpProtocol {
         out,
         isSet ? "POST /v3/kv/put" : "POST /v3/kv/range",
         "Content-Type: application/json\r\n",
-        JSON.writeValueAsBytes(members));
+        JSON.writeValueAsBytes(fields));
   }
 
   @Override
-  public CheckedAnswer check(LoadOperation operation, HttpAnswer answer) {
-    if (answer.status() != 200) {
-      return CheckedAnswer.failed("HTTP_" + answer.status(), Effect.UNKNOWN, answer.text());
+  public CheckedAnswer check(LoadOperation operation, HttpAnswer response) {
+    if (response.status() != 200) {
+      return CheckedAnswer.failed("HTTP_" + response.status(), Effect.UNKNOWN, response.text());
     }
     try {
-      Answer json = JSON.readValue(answer.body(), Answer.class);
+      ResponseBody json = JSON.readValue(response.body(), ResponseBody.class);
       if (json.header != null && !(operation instanceof LoadOperation.Get)) {
         return CheckedAnswer.OK;
       }
@@ -56,6 +56,6 @@ public final class EtcdJsonProtocol extends HttpProtocol {
     } catch (JacksonException e) {
       // Invalid JSON counts as a mismatch.
     }
-    return CheckedAnswer.mismatch(answer.text());
+    return CheckedAnswer.mismatch(response.text());
   }
 }

@@ -18,7 +18,7 @@ import tools.jackson.databind.json.JsonMapper;
  */
 public record HttpAnswer(int status, Function<String, @Nullable String> header, byte[] body) {
   private static final JsonMapper JSON = JsonMapper.builder().build();
-  private static final String PRESENT = "1|";
+  private static final String VALUE_PRESENT_PREFIX = "1|";
 
   /**
    * The JSON fields of the form API's responses, and of error responses from the form and REST
@@ -70,8 +70,8 @@ public record HttpAnswer(int status, Function<String, @Nullable String> header, 
   /** Returns the value from a GET through the form API, or null if there is none. */
   @Nullable String value() {
     String response = status == 200 ? json().response : null;
-    return response != null && response.startsWith(PRESENT)
-        ? response.substring(PRESENT.length())
+    return response != null && response.startsWith(VALUE_PRESENT_PREFIX)
+        ? response.substring(VALUE_PRESENT_PREFIX.length())
         : null;
   }
 
@@ -79,7 +79,7 @@ public record HttpAnswer(int status, Function<String, @Nullable String> header, 
    * Converts an error response to a failure. The outcome is unknown unless the body says {@code
    * not_applied}.
    */
-  CheckedAnswer refused() {
+  CheckedAnswer toFailure() {
     Body json = json();
     return CheckedAnswer.failed(
         json.code == null ? "HTTP_" + status : json.code,
@@ -87,7 +87,7 @@ public record HttpAnswer(int status, Function<String, @Nullable String> header, 
         status + " " + text());
   }
 
-  CheckedAnswer succeeded() {
+  CheckedAnswer toSuccess() {
     return CheckedAnswer.succeeded(groupNumber(), revision());
   }
 }

@@ -30,15 +30,15 @@ public abstract class HttpProtocol implements Protocol<HttpAnswer> {
   private static final DefaultHttpHeadersFactory HEADERS =
       DefaultHttpHeadersFactory.headersFactory().withValidation(false);
 
-  private final String host;
+  private final String versionAndHost;
 
   /** Creates a protocol that sends the given host:port in the Host header. */
   protected HttpProtocol(String authority) {
-    this.host = " HTTP/1.1\r\nHost: " + authority + "\r\n";
+    this.versionAndHost = " HTTP/1.1\r\nHost: " + authority + "\r\n";
   }
 
   /** Percent-encodes bytes for a form or path. Generated keys and values need no encoding. */
-  static byte[] escaped(byte[] bytes) {
+  static byte[] percentEncode(byte[] bytes) {
     for (byte each : bytes) {
       if (!Character.isLetterOrDigit(each) && each != '-' && each != '_') {
         // %20 works in both forms and paths; a plus sign is literal in paths.
@@ -57,7 +57,7 @@ public abstract class HttpProtocol implements Protocol<HttpAnswer> {
    * @param headers additional headers, each terminated by CRLF
    */
   protected final void write(ByteBuf out, String line, String headers, byte[] body) {
-    String head = line + host + headers + "Content-Length: " + body.length + "\r\n\r\n";
+    String head = line + versionAndHost + headers + "Content-Length: " + body.length + "\r\n\r\n";
     out.writeBytes(head.getBytes(ISO_8859_1)).writeBytes(body);
   }
 
@@ -65,16 +65,16 @@ public abstract class HttpProtocol implements Protocol<HttpAnswer> {
   public void addDecoder(ChannelPipeline pipeline) {
     HttpDecoderConfig config =
         new HttpDecoderConfig().setHeadersFactory(HEADERS).setTrailersFactory(HEADERS);
-    pipeline.addLast(new HttpResponseDecoder(config), new Collector());
+    pipeline.addLast(new HttpResponseDecoder(config), new ResponseAggregator());
   }
 
   @Override
-  public boolean keepsAlive(HttpAnswer answer) {
-    return !"close".equalsIgnoreCase(answer.header().apply("Connection"));
+  public boolean keepsAlive(HttpAnswer response) {
+    return !"close".equalsIgnoreCase(response.header().apply("Connection"));
   }
 
   /** Aggregates the parts of a response. */
-  private static final class Collector extends MessageToMessageDecoder<HttpObject> {
+  private static final class ResponseAggregator extends MessageToMessageDecoder<HttpObject> {
     private final ByteBuf body = Unpooled.buffer(256, MAX_BODY_BYTES);
     private @Nullable HttpResponse head;
 

@@ -25,21 +25,21 @@ import java.util.function.Consumer;
 final class NativeClient implements CallbackDriver.Client {
 
   /** A router, which has its own client id, and its gRPC streams to the nodes. */
-  record Member(KvService database, NodeConnections streams) {}
+  record RouterHandle(KvService database, NodeConnections streams) {}
 
-  private final List<Member> members;
+  private final List<RouterHandle> routers;
 
-  NativeClient(List<Member> members) {
-    this.members = members;
+  NativeClient(List<RouterHandle> routers) {
+    this.routers = routers;
   }
 
   @Override
-  public void call(int connection, LoadOperation operation, Consumer<CheckedAnswer> answer) {
-    members
-        .get(connection % members.size())
+  public void call(int connection, LoadOperation operation, Consumer<CheckedAnswer> callback) {
+    routers
+        .get(connection % routers.size())
         .database()
         .execute(request(operation), CallOptions.DEFAULT)
-        .thenAccept(result -> answer.accept(check(operation, result)));
+        .thenAccept(result -> callback.accept(check(operation, result)));
   }
 
   private static KvRequest request(LoadOperation operation) {
@@ -69,8 +69,8 @@ final class NativeClient implements CallbackDriver.Client {
     return new KvRequest.Write(Command.newBuilder().setPut(put));
   }
 
-  private static CheckedAnswer check(LoadOperation operation, KvAnswer answer) {
-    return switch (answer) {
+  private static CheckedAnswer check(LoadOperation operation, KvAnswer response) {
+    return switch (response) {
       case KvAnswer.Written written -> {
         long before = operation instanceof LoadOperation.SetIf set ? set.revision() : 0;
         yield written.revision() > before
@@ -86,12 +86,12 @@ final class NativeClient implements CallbackDriver.Client {
               failed.code().name(),
               failed.outcome() == OutcomeCode.NOT_APPLIED ? Effect.NOT_APPLIED : Effect.UNKNOWN,
               failed.message());
-      default -> CheckedAnswer.mismatch(answer.toString());
+      default -> CheckedAnswer.mismatch(response.toString());
     };
   }
 
   @Override
   public void close() {
-    members.forEach(member -> member.streams().close());
+    routers.forEach(router -> router.streams().close());
   }
 }

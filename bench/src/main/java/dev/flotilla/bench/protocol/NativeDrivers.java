@@ -82,10 +82,10 @@ public final class NativeDrivers implements Driver.Factory, AutoCloseable {
     return new CallbackDriver(
         connections,
         new NativeClient(
-            IntStream.range(0, separate ? connections : 1).mapToObj(_ -> client()).toList()));
+            IntStream.range(0, separate ? connections : 1).mapToObj(_ -> newRouter()).toList()));
   }
 
-  private NativeClient.Member client() {
+  private NativeClient.RouterHandle newRouter() {
     Map<Integer, String> addresses = new TreeMap<>();
     layout
         .groups()
@@ -96,7 +96,7 @@ public final class NativeDrivers implements Driver.Factory, AutoCloseable {
     Router router =
         new Router(
             layout.slots(), layout.groups(), streams, environment, options, RouterEvents.NONE);
-    return new NativeClient.Member(router, streams);
+    return new NativeClient.RouterHandle(router, streams);
   }
 
   @Override

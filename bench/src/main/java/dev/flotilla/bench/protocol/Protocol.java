@@ -24,10 +24,10 @@ public interface Protocol<M> {
   /** Writes the request. */
   void encode(LoadOperation operation, ByteBuf out);
 
-  CheckedAnswer check(LoadOperation operation, M answer);
+  CheckedAnswer check(LoadOperation operation, M response);
 
   /** Returns whether the connection can carry another request after this response. */
-  default boolean keepsAlive(M answer) {
+  default boolean keepsAlive(M response) {
     return true;
   }
 

@@ -34,11 +34,11 @@ public final class RespConnection implements AutoCloseable {
    */
   public String call(List<String> command) throws IOException {
     send(command);
-    return reply();
+    return readReply();
   }
 
   /** Sends a command like {@link #call}, but throws if the reply is an error. */
-  public String require(String... command) throws IOException {
+  public String callOrThrow(String... command) throws IOException {
     String reply = call(List.of(command));
     if (reply.startsWith("-")) {
       throw new IOException(command[0] + " was refused: " + reply);
@@ -56,25 +56,30 @@ public final class RespConnection implements AutoCloseable {
     StringBuilder request = new StringBuilder();
     for (List<String> command : commands) {
       request.append('*').append(command.size()).append("\r\n");
-      for (String word : command) {
-        request.append('$').append(word.length()).append("\r\n").append(word).append("\r\n");
+      for (String argument : command) {
+        request
+            .append('$')
+            .append(argument.length())
+            .append("\r\n")
+            .append(argument)
+            .append("\r\n");
       }
     }
     socket.getOutputStream().write(request.toString().getBytes(ISO_8859_1));
   }
 
   /** Reads the next reply, in the format that {@link #call} returns. */
-  public String reply() throws IOException {
-    String line = line();
+  public String readReply() throws IOException {
+    String line = readLine();
     return switch (line.charAt(0)) {
       case '$' -> {
         int length = Integer.parseInt(line.substring(1));
-        yield length < 0 ? "" : new String(in.readNBytes(length), ISO_8859_1) + line();
+        yield length < 0 ? "" : new String(in.readNBytes(length), ISO_8859_1) + readLine();
       }
       case '*' -> {
         List<String> items = new ArrayList<>();
         for (int left = Integer.parseInt(line.substring(1)); left > 0; left--) {
-          items.add(reply());
+          items.add(readReply());
         }
         yield String.join(" ", items);
       }
@@ -83,7 +88,7 @@ public final class RespConnection implements AutoCloseable {
     };
   }
 
-  private String line() throws IOException {
+  private String readLine() throws IOException {
     StringBuilder line = new StringBuilder();
     for (int next = in.read(); next != '\n'; next = in.read()) {
       if (next < 0) {

@@ -34,16 +34,16 @@ import java.util.function.Function;
  */
 public record RespProtocol(
     Function<LoadOperation.Set, List<byte[]>> write, int depth, boolean waitsForDisks)
-    implements Protocol<List<RespProtocol.Answer>> {
+    implements Protocol<List<RespProtocol.Reply>> {
 
-  private static final byte[] SET = word("SET");
-  private static final byte[] GET = word("GET");
-  static final List<byte[]> WAITAOF = List.of(word("WAITAOF"), word("1"), word("1"), word("0"));
+  private static final byte[] SET = ascii("SET");
+  private static final byte[] GET = ascii("GET");
+  static final List<byte[]> WAITAOF = List.of(ascii("WAITAOF"), ascii("1"), ascii("1"), ascii("0"));
   private static final short CRLF = '\r' << 8 | '\n';
   private static final byte[] NONE = {};
-  private static final Answer NUMBER = new Answer(":", NONE);
-  static final Answer NUMBERS = new Answer("numbers, not all positive", NONE);
-  static final Answer POSITIVE_NUMBERS = new Answer("*", NONE);
+  private static final Reply NUMBER = new Reply(":", NONE);
+  static final Reply NUMBERS = new Reply("numbers, not all positive", NONE);
+  static final Reply POSITIVE_NUMBERS = new Reply("*", NONE);
 
   /**
    * A decoded reply.
@@ -51,14 +51,14 @@ public record RespProtocol(
    * @param line {@code +OK}, {@code -ERR ...}, or only the type prefix for other RESP types
    * @param value the content of a bulk string, or empty for other types
    */
-  public record Answer(String line, byte[] value) {}
+  public record Reply(String line, byte[] value) {}
 
   /** Creates a protocol that writes with SET and reads with GET. */
   public RespProtocol(int depth, boolean waitsForDisks) {
-    this(SetWords.INSTANCE, depth, waitsForDisks);
+    this(SetCommand.INSTANCE, depth, waitsForDisks);
   }
 
-  private enum SetWords implements Function<LoadOperation.Set, List<byte[]>> {
+  private enum SetCommand implements Function<LoadOperation.Set, List<byte[]>> {
     INSTANCE;
 
     @Override
@@ -67,7 +67,7 @@ public record RespProtocol(
     }
   }
 
-  public static byte[] word(String text) {
+  public static byte[] ascii(String text) {
     return text.getBytes(US_ASCII);
   }
 
@@ -77,20 +77,20 @@ public record RespProtocol(
         new RedisDecoder(),
         new RedisBulkStringAggregator(),
         new RedisArrayAggregator(),
-        new AnswerDecoder(depth + (waitsForDisks ? 1 : 0)));
+        new ReplyDecoder(depth + (waitsForDisks ? 1 : 0)));
   }
 
   @Override
   public void encode(LoadOperation operation, ByteBuf out) {
     for (LoadOperation each : commands(operation)) {
       switch (each) {
-        case LoadOperation.Set set -> command(out, write.apply(set));
-        case LoadOperation.Get get -> command(out, List.of(GET, get.key()));
+        case LoadOperation.Set set -> writeCommand(out, write.apply(set));
+        case LoadOperation.Get get -> writeCommand(out, List.of(GET, get.key()));
         default -> throw new IllegalArgumentException("this driver only writes and gets");
       }
     }
     if (waitsForDisks) {
-      command(out, WAITAOF);
+      writeCommand(out, WAITAOF);
     }
   }
 
@@ -98,78 +98,78 @@ public record RespProtocol(
     return operation instanceof LoadOperation.Pipeline all ? all.operations() : List.of(operation);
   }
 
-  static void command(ByteBuf out, List<byte[]> words) {
-    head(out, '*', words.size());
-    for (byte[] word : words) {
-      head(out, '$', word.length);
-      out.writeBytes(word).writeShort(CRLF);
+  static void writeCommand(ByteBuf out, List<byte[]> arguments) {
+    writeHeader(out, '*', arguments.size());
+    for (byte[] argument : arguments) {
+      writeHeader(out, '$', argument.length);
+      out.writeBytes(argument).writeShort(CRLF);
     }
   }
 
-  private static void head(ByteBuf out, char type, int length) {
+  private static void writeHeader(ByteBuf out, char type, int length) {
     out.writeByte(type).writeCharSequence(Integer.toString(length), US_ASCII);
     out.writeShort(CRLF);
   }
 
   @Override
-  public CheckedAnswer check(LoadOperation operation, List<Answer> answers) {
+  public CheckedAnswer check(LoadOperation operation, List<Reply> replies) {
     List<LoadOperation> commands = commands(operation);
     for (int i = 0; i < commands.size(); i++) {
-      CheckedAnswer checked = checkOne(commands.get(i), answers.get(i));
+      CheckedAnswer checked = checkOne(commands.get(i), replies.get(i));
       if (checked.failure() != null) {
         return checked;
       }
     }
-    return waitsForDisks ? expect(POSITIVE_NUMBERS.line, answers.getLast()) : CheckedAnswer.OK;
+    return waitsForDisks ? expect(POSITIVE_NUMBERS.line, replies.getLast()) : CheckedAnswer.OK;
   }
 
-  private CheckedAnswer checkOne(LoadOperation command, Answer answer) {
+  private CheckedAnswer checkOne(LoadOperation command, Reply reply) {
     if (command instanceof LoadOperation.Get get) {
-      return answer.line.equals("$")
-          ? CheckedAnswer.ofValue(get, answer.value, 0, 0)
-          : expect("$", answer);
+      return reply.line.equals("$")
+          ? CheckedAnswer.ofValue(get, reply.value, 0, 0)
+          : expect("$", reply);
     }
-    return expect(write instanceof SetWords ? "+OK" : NUMBER.line, answer);
+    return expect(write instanceof SetCommand ? "+OK" : NUMBER.line, reply);
   }
 
-  static CheckedAnswer expect(String line, Answer answer) {
-    if (answer.line.startsWith("-")) {
-      return CheckedAnswer.failed("REDIS_ERROR", Effect.UNKNOWN, answer.line);
+  static CheckedAnswer expect(String line, Reply reply) {
+    if (reply.line.startsWith("-")) {
+      return CheckedAnswer.failed("REDIS_ERROR", Effect.UNKNOWN, reply.line);
     }
-    return answer.line.equals(line) ? CheckedAnswer.OK : CheckedAnswer.mismatch(answer.line);
+    return reply.line.equals(line) ? CheckedAnswer.OK : CheckedAnswer.mismatch(reply.line);
   }
 
   /**
    * Collects the replies of one operation. The replies are copied out of Netty's buffers, because
    * the consumer does not release buffers.
    */
-  private static final class AnswerDecoder extends MessageToMessageDecoder<RedisMessage> {
-    private final int replies;
-    private List<Answer> answers = new ArrayList<>();
+  private static final class ReplyDecoder extends MessageToMessageDecoder<RedisMessage> {
+    private final int replyCount;
+    private List<Reply> replies = new ArrayList<>();
 
-    AnswerDecoder(int replies) {
-      this.replies = replies;
+    ReplyDecoder(int replyCount) {
+      this.replyCount = replyCount;
     }
 
     @Override
     protected void decode(ChannelHandlerContext context, RedisMessage reply, List<Object> out) {
-      answers.add(
+      replies.add(
           switch (reply) {
             case FullBulkStringRedisMessage bulk ->
-                new Answer("$", ByteBufUtil.getBytes(bulk.content()));
-            case SimpleStringRedisMessage text -> new Answer("+" + text.content(), NONE);
-            case ErrorRedisMessage error -> new Answer("-" + error.content(), NONE);
+                new Reply("$", ByteBufUtil.getBytes(bulk.content()));
+            case SimpleStringRedisMessage text -> new Reply("+" + text.content(), NONE);
+            case ErrorRedisMessage error -> new Reply("-" + error.content(), NONE);
             case IntegerRedisMessage _ -> NUMBER;
             case ArrayRedisMessage array when arePositive(array.children()) -> POSITIVE_NUMBERS;
             case ArrayRedisMessage array
                 when !array.children().isEmpty()
                     && array.children().stream().allMatch(IntegerRedisMessage.class::isInstance) ->
                 NUMBERS;
-            default -> new Answer(reply.toString(), NONE);
+            default -> new Reply(reply.toString(), NONE);
           });
-      if (answers.size() == replies) {
-        out.add(answers);
-        answers = new ArrayList<>(replies);
+      if (replies.size() == replyCount) {
+        out.add(replies);
+        replies = new ArrayList<>(replyCount);
       }
     }
 

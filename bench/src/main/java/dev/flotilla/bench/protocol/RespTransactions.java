@@ -1,7 +1,7 @@
 package dev.flotilla.bench.protocol;
 
-import static dev.flotilla.bench.protocol.RespProtocol.command;
-import static dev.flotilla.bench.protocol.RespProtocol.word;
+import static dev.flotilla.bench.protocol.RespProtocol.ascii;
+import static dev.flotilla.bench.protocol.RespProtocol.writeCommand;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import dev.flotilla.bench.driver.CheckedAnswer;
@@ -16,7 +16,7 @@ import java.util.List;
  * @param waitsForDisks whether {@code WAITAOF 1 1 0} follows each transaction
  */
 public record RespTransactions(boolean waitsForDisks)
-    implements Protocol<List<RespProtocol.Answer>> {
+    implements Protocol<List<RespProtocol.Reply>> {
   private static final int COMMANDS = 4;
 
   @Override
@@ -27,19 +27,19 @@ public record RespTransactions(boolean waitsForDisks)
   @Override
   public void encode(LoadOperation operation, ByteBuf out) {
     LoadOperation.Set set = (LoadOperation.Set) operation;
-    command(out, List.of(word("MULTI")));
-    command(out, List.of(word("INCR"), word(new String(set.key(), US_ASCII) + "-count")));
-    command(out, List.of(word("HSET"), set.key(), word("field"), set.value()));
-    command(out, List.of(word("EXEC")));
+    writeCommand(out, List.of(ascii("MULTI")));
+    writeCommand(out, List.of(ascii("INCR"), ascii(new String(set.key(), US_ASCII) + "-count")));
+    writeCommand(out, List.of(ascii("HSET"), set.key(), ascii("field"), set.value()));
+    writeCommand(out, List.of(ascii("EXEC")));
     if (waitsForDisks) {
-      command(out, RespProtocol.WAITAOF);
+      writeCommand(out, RespProtocol.WAITAOF);
     }
   }
 
   @Override
-  public CheckedAnswer check(LoadOperation operation, List<RespProtocol.Answer> answers) {
+  public CheckedAnswer check(LoadOperation operation, List<RespProtocol.Reply> answers) {
     String positive = RespProtocol.POSITIVE_NUMBERS.line();
-    RespProtocol.Answer exec = answers.get(COMMANDS - 1);
+    RespProtocol.Reply exec = answers.get(COMMANDS - 1);
     if (!exec.line().equals(positive) && !exec.line().equals(RespProtocol.NUMBERS.line())) {
       return RespProtocol.expect(positive, exec);
     }

@@ -19,7 +19,7 @@ import tools.jackson.databind.json.JsonMapper;
 public final class RestProtocol extends HttpProtocol {
 
   private static final JsonMapper JSON = JsonMapper.builder().build();
-  private static final String BYTES = "Content-Type: application/octet-stream\r\n";
+  private static final String OCTET_STREAM_HEADER = "Content-Type: application/octet-stream\r\n";
   private static final byte[] NO_BODY = new byte[0];
 
   private record Page(List<Entry> keys, @Nullable String cursor) {
@@ -32,14 +32,15 @@ public final class RestProtocol extends HttpProtocol {
 
   @Override
   public void encode(LoadOperation operation, ByteBuf out) {
-    String key = new String(escaped(operation.key()), ISO_8859_1);
+    String key = new String(percentEncode(operation.key()), ISO_8859_1);
     switch (operation) {
-      case LoadOperation.Set set -> write(out, "PUT /v1/kv/" + key, BYTES, set.value());
+      case LoadOperation.Set set ->
+          write(out, "PUT /v1/kv/" + key, OCTET_STREAM_HEADER, set.value());
       case LoadOperation.SetIf set ->
           write(
               out,
               "PUT /v1/kv/" + key,
-              BYTES + "If-Match: \"" + set.revision() + "\"\r\n",
+              OCTET_STREAM_HEADER + "If-Match: \"" + set.revision() + "\"\r\n",
               set.value());
       case LoadOperation.Get _ -> write(out, "GET /v1/kv/" + key, "", NO_BODY);
       case LoadOperation.Both _, LoadOperation.Transfer _, LoadOperation.Pipeline _ ->
@@ -52,52 +53,53 @@ public final class RestProtocol extends HttpProtocol {
   }
 
   @Override
-  public CheckedAnswer check(LoadOperation operation, HttpAnswer answer) {
+  public CheckedAnswer check(LoadOperation operation, HttpAnswer response) {
     return switch (operation) {
-      case LoadOperation.Set _ -> written(0, answer);
+      case LoadOperation.Set _ -> checkWrite(0, response);
       case LoadOperation.SetIf set ->
-          answer.status() == 412
-              ? CheckedAnswer.conflict(answer.text())
-              : written(set.revision(), answer);
+          response.status() == 412
+              ? CheckedAnswer.conflict(response.text())
+              : checkWrite(set.revision(), response);
       case LoadOperation.Get get ->
-          switch (answer.status()) {
+          switch (response.status()) {
             case 200 ->
-                CheckedAnswer.ofValue(get, answer.body(), answer.groupNumber(), answer.revision());
+                CheckedAnswer.ofValue(
+                    get, response.body(), response.groupNumber(), response.revision());
             case 404 -> CheckedAnswer.mismatch("the key is absent");
-            default -> answer.refused();
+            default -> response.toFailure();
           };
       case LoadOperation.Both _, LoadOperation.Transfer _, LoadOperation.Pipeline _ ->
           throw new IllegalArgumentException("this driver sends no transactions or pipelines");
       case LoadOperation.Scan scan ->
-          answer.status() == 200 ? listed(scan, answer) : answer.refused();
+          response.status() == 200 ? checkScan(scan, response) : response.toFailure();
     };
   }
 
   /**
    * Validates a write's response.
    *
-   * @param before the revision that the write replaced, or 0 if unknown
+   * @param previousRevision the revision that the write replaced, or 0 if unknown
    */
-  private static CheckedAnswer written(long before, HttpAnswer answer) {
-    if (answer.status() != 200 && answer.status() != 201) {
-      return answer.refused();
+  private static CheckedAnswer checkWrite(long previousRevision, HttpAnswer response) {
+    if (response.status() != 200 && response.status() != 201) {
+      return response.toFailure();
     }
-    return answer.body().length == 0 && answer.revision() > before
-        ? answer.succeeded()
-        : CheckedAnswer.mismatch("revision " + answer.revision() + " " + answer.text());
+    return response.body().length == 0 && response.revision() > previousRevision
+        ? response.toSuccess()
+        : CheckedAnswer.mismatch("revision " + response.revision() + " " + response.text());
   }
 
-  private static CheckedAnswer listed(LoadOperation.Scan scan, HttpAnswer answer) {
+  private static CheckedAnswer checkScan(LoadOperation.Scan scan, HttpAnswer response) {
     try {
-      Page page = JSON.readValue(answer.body(), Page.class);
+      Page page = JSON.readValue(response.body(), Page.class);
       String prefix = new String(scan.key(), UTF_8);
       if (page.keys().size() <= scan.limit()
           && page.keys().stream().allMatch(entry -> entry.key().startsWith(prefix))) {
-        return new CheckedAnswer(answer.groupNumber(), answer.revision(), page.cursor(), null);
+        return new CheckedAnswer(response.groupNumber(), response.revision(), page.cursor(), null);
       }
     } catch (JacksonException e) {
       // Invalid JSON counts as a mismatch.
     }
-    return CheckedAnswer.mismatch(answer.text());
+    return CheckedAnswer.mismatch(response.text());
   }
 }

@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SocketDriver<M> implements Driver {
 
-  private static final long SWEEP_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+  private static final long TIMEOUT_SWEEP_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
   private static final long MIN_RECONNECT_MILLIS = 10;
   private static final long MAX_RECONNECT_MILLIS = 500;
 
@@ -43,10 +43,10 @@ public final class SocketDriver<M> implements Driver {
   private final ManualIoEventLoop loop;
   private final Bootstrap bootstrap;
   private final List<Connection> connections;
-  private final Deque<Answered> answered = new ArrayDeque<>();
-  private long nextSweepNanos = System.nanoTime() + SWEEP_NANOS;
+  private final Deque<Completion> completions = new ArrayDeque<>();
+  private long nextSweepNanos = System.nanoTime() + TIMEOUT_SWEEP_NANOS;
 
-  private record Answered(int connection, LoadOperation operation, CheckedAnswer answer) {}
+  private record Completion(int connection, LoadOperation operation, CheckedAnswer response) {}
 
   /**
    * Creates a driver that connects lazily.
@@ -80,23 +80,23 @@ public final class SocketDriver<M> implements Driver {
 
   @Override
   public void poll(long maxWaitNanos, Listener listener) {
-    if (answered.isEmpty() && maxWaitNanos > 0) {
-      loop.run(Math.min(maxWaitNanos, SWEEP_NANOS));
+    if (completions.isEmpty() && maxWaitNanos > 0) {
+      loop.run(Math.min(maxWaitNanos, TIMEOUT_SWEEP_NANOS));
     } else {
       loop.runNow();
     }
     long now = System.nanoTime();
     if (now - nextSweepNanos >= 0) {
-      nextSweepNanos = now + SWEEP_NANOS;
+      nextSweepNanos = now + TIMEOUT_SWEEP_NANOS;
       for (Connection connection : connections) {
         connection.checkDeadline(now);
       }
     }
     // Deliver only the results queued so far, because a listener may submit an operation that fails
     // immediately.
-    for (int i = answered.size(); i > 0; i--) {
-      Answered next = answered.remove();
-      listener.answered(next.connection, next.operation, next.answer);
+    for (int i = completions.size(); i > 0; i--) {
+      Completion next = completions.remove();
+      listener.onResponse(next.connection, next.operation, next.response);
     }
   }
 
@@ -147,10 +147,10 @@ public final class SocketDriver<M> implements Driver {
       } else if (failedAttempts == 0) {
         connect(next);
       } else {
-        long pauseMillis =
+        long backoffMillis =
             Math.min(
                 MIN_RECONNECT_MILLIS << Math.min(failedAttempts - 1, 16), MAX_RECONNECT_MILLIS);
-        loop.schedule(() -> connect(next), pauseMillis, TimeUnit.MILLISECONDS);
+        loop.schedule(() -> connect(next), backoffMillis, TimeUnit.MILLISECONDS);
       }
     }
 
@@ -160,8 +160,8 @@ public final class SocketDriver<M> implements Driver {
       open.writeAndFlush(request, open.voidPromise());
     }
 
-    private void connect(LoadOperation wanted) {
-      if (operation != wanted) {
+    private void connect(LoadOperation expected) {
+      if (operation != expected) {
         return; // The operation timed out during the reconnect delay.
       }
       failedAttempts++;
@@ -203,36 +203,37 @@ public final class SocketDriver<M> implements Driver {
         context.close();
         return;
       }
-      M answer = (M) message;
+      M response = (M) message;
       failedAttempts = 0;
-      if (!protocol.keepsAlive(answer)) {
+      if (!protocol.keepsAlive(response)) {
         disconnect();
       }
-      finish(protocol.check(pending, answer));
+      finish(protocol.check(pending, response));
     }
 
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
       if (cause instanceof DecoderException) {
-        broken(context, "MALFORMED", Effect.WRONG, cause.toString());
+        onChannelBroken(context, "MALFORMED", Effect.WRONG, cause.toString());
       } else {
-        broken(context, "CONNECTION", Effect.UNKNOWN, cause.toString());
+        onChannelBroken(context, "CONNECTION", Effect.UNKNOWN, cause.toString());
       }
     }
 
     @Override
     public void channelInactive(ChannelHandlerContext context) {
-      broken(context, "CONNECTION", Effect.UNKNOWN, "connection closed by the server");
+      onChannelBroken(context, "CONNECTION", Effect.UNKNOWN, "connection closed by the server");
     }
 
     /**
      * Disconnects, and fails the operation in flight if there is one. The server may close an idle
      * connection without causing a failure.
      */
-    private void broken(ChannelHandlerContext context, String code, Effect effect, String why) {
+    private void onChannelBroken(
+        ChannelHandlerContext context, String code, Effect effect, String message) {
       if (context.channel() == channel) {
         disconnect();
-        fail(code, effect, why);
+        fail(code, effect, message);
       } else {
         context.close();
       }
@@ -248,15 +249,15 @@ public final class SocketDriver<M> implements Driver {
       }
     }
 
-    private void fail(String code, Effect effect, String why) {
-      finish(CheckedAnswer.failed(code, effect, why));
+    private void fail(String code, Effect effect, String message) {
+      finish(CheckedAnswer.failed(code, effect, message));
     }
 
-    private void finish(CheckedAnswer answer) {
+    private void finish(CheckedAnswer response) {
       LoadOperation finished = operation;
       if (finished != null) {
         operation = null;
-        answered.add(new Answered(number, finished, answer));
+        completions.add(new Completion(number, finished, response));
       }
     }
 

@@ -13,11 +13,11 @@ import java.util.function.IntFunction;
  * Loads and reads benchmark data on a Redis port, using pipelines of large multi-element commands.
  */
 public final class BulkCommands implements AutoCloseable {
-  static final int ELEMENTS = 1_000;
-  static final int DEPTH = 4;
+  static final int ELEMENTS_PER_COMMAND = 1_000;
+  static final int PIPELINE_DEPTH = 4;
 
   private static final int MAX_ATTEMPTS = 20;
-  private static final Duration PAUSE = Duration.ofMillis(500);
+  private static final Duration RETRY_DELAY = Duration.ofMillis(500);
 
   private final RespConnection connection;
 
@@ -28,21 +28,21 @@ public final class BulkCommands implements AutoCloseable {
   /**
    * Sends one command per thousand elements, and returns the replies.
    *
-   * @param head the command name and the leading arguments of each command
+   * @param prefix the command name and the leading arguments of each command
    * @param element returns the arguments for the element with the given index
    */
-  public List<String> each(List<String> head, int count, IntFunction<List<String>> element)
+  public List<String> sendChunked(List<String> prefix, int count, IntFunction<List<String>> element)
       throws IOException, InterruptedException {
     List<String> replies = new ArrayList<>();
     List<List<String>> commands = new ArrayList<>();
-    for (int from = 0; from < count; from += ELEMENTS) {
-      int to = Math.min(count, from + ELEMENTS);
-      List<String> command = new ArrayList<>(head);
+    for (int from = 0; from < count; from += ELEMENTS_PER_COMMAND) {
+      int to = Math.min(count, from + ELEMENTS_PER_COMMAND);
+      List<String> command = new ArrayList<>(prefix);
       for (int number = from; number < to; number++) {
         command.addAll(element.apply(number));
       }
       commands.add(command);
-      if (commands.size() == DEPTH || to == count) {
+      if (commands.size() == PIPELINE_DEPTH || to == count) {
         replies.addAll(pipeline(commands));
         commands.clear();
       }
@@ -64,11 +64,11 @@ public final class BulkCommands implements AutoCloseable {
     }
     List<String> replies = new ArrayList<>();
     while (replies.size() < commands.size()) {
-      replies.add(connection.reply());
+      replies.add(connection.readReply());
     }
     for (int i = 0; i < commands.size(); i++) {
-      for (int left = MAX_ATTEMPTS; left > 1 && hadNoEffect(replies.get(i)); left--) {
-        Thread.sleep(PAUSE);
+      for (int left = MAX_ATTEMPTS; left > 1 && isRetryable(replies.get(i)); left--) {
+        Thread.sleep(RETRY_DELAY);
         replies.set(i, connection.call(commands.get(i)));
       }
       // Only an error begins with "-", because generated values begin with a digit.
@@ -88,7 +88,7 @@ public final class BulkCommands implements AutoCloseable {
     connection.close();
   }
 
-  private static boolean hadNoEffect(String reply) {
+  private static boolean isRetryable(String reply) {
     return reply.startsWith("-TRYAGAIN") || reply.startsWith("-LOADING");
   }
 }

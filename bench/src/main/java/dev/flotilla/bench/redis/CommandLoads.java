@@ -1,6 +1,6 @@
 package dev.flotilla.bench.redis;
 
-import static dev.flotilla.bench.protocol.RespProtocol.word;
+import static dev.flotilla.bench.protocol.RespProtocol.ascii;
 import static dev.flotilla.bench.redis.BulkCommands.text;
 
 import dev.flotilla.bench.driver.LoadOperation;
@@ -45,16 +45,16 @@ final class CommandLoads {
 
   private final Dataset strings;
   private final RunLog log;
-  private final Set<Integer> filled = new HashSet<>();
+  private final Set<Integer> preloadedPorts = new HashSet<>();
 
   CommandLoads(String prefix, int keys, RunLog log) {
     this.strings = new Dataset(prefix, keys, Scale.VALUE_BYTES);
     this.log = log;
   }
 
-  CommandLoop set(int port, boolean waitsForDisks) throws IOException, InterruptedException {
+  CommandLoop set(int port, boolean waitAof) throws IOException, InterruptedException {
     fillStrings(port);
-    return loop(port, new RespProtocol(1, waitsForDisks), writes(strings));
+    return loop(port, new RespProtocol(1, waitAof), writes(strings));
   }
 
   CommandLoop get(int port) throws IOException, InterruptedException {
@@ -63,28 +63,30 @@ final class CommandLoads {
   }
 
   /** Returns a load of HTTP form posts on the same keys that SET and GET use. */
-  CommandLoop forms(String http, int port, boolean writes)
+  CommandLoop formPosts(String http, int port, boolean writes)
       throws IOException, InterruptedException {
     fillStrings(port);
-    Dataset same = new Dataset("redis/0/bench-", strings.initialCount(), Scale.VALUE_BYTES);
+    Dataset sameKeys = new Dataset("redis/0/bench-", strings.initialCount(), Scale.VALUE_BYTES);
     return loop(
-        RedisServers.port(http), new FormProtocol(http), writes ? writes(same) : reads(same));
+        RedisServers.port(http),
+        new FormProtocol(http),
+        writes ? writes(sameKeys) : reads(sameKeys));
   }
 
   /**
    * Returns a GET load without preloading, for keys that were already loaded through another port.
    */
-  CommandLoop getAt(int port) {
+  CommandLoop getPreloaded(int port) {
     return loop(port, new RespProtocol(1, false), reads(strings));
   }
 
-  CommandLoop pipelines(int port, boolean writes, boolean waitsForDisks)
+  CommandLoop pipelines(int port, boolean writes, boolean waitAof)
       throws IOException, InterruptedException {
     fillStrings(port);
     Function<SplittableRandom, LoadOperation> single = writes ? writes(strings) : reads(strings);
     return loop(
         port,
-        new RespProtocol(PIPELINE_DEPTH, waitsForDisks),
+        new RespProtocol(PIPELINE_DEPTH, waitAof),
         random -> {
           List<LoadOperation> all = new ArrayList<>(PIPELINE_DEPTH);
           while (all.size() < PIPELINE_DEPTH) {
@@ -94,17 +96,17 @@ final class CommandLoads {
         });
   }
 
-  CommandLoop hset(int port, boolean waitsForDisks) {
-    byte[] name = word("HSET");
-    byte[] field = word("field");
+  CommandLoop hset(int port, boolean waitAof) {
+    byte[] name = ascii("HSET");
+    byte[] field = ascii("field");
     return loop(
         port,
-        new RespProtocol(set -> List.of(name, set.key(), field, set.value()), 1, waitsForDisks),
+        new RespProtocol(set -> List.of(name, set.key(), field, set.value()), 1, waitAof),
         writes(hashes()));
   }
 
-  CommandLoop multi(int port, boolean waitsForDisks) {
-    return loop(port, new RespTransactions(waitsForDisks), writes(hashes()));
+  CommandLoop multi(int port, boolean waitAof) {
+    return loop(port, new RespTransactions(waitAof), writes(hashes()));
   }
 
   private Dataset hashes() {
@@ -112,14 +114,14 @@ final class CommandLoads {
   }
 
   CommandLoop incr(List<Integer> ports) {
-    List<byte[]> words = List.of(word("INCR"), word("bench-counter"));
+    List<byte[]> arguments = List.of(ascii("INCR"), ascii("bench-counter"));
     return new CommandLoop(
-        ports, Scale.CLIENTS, new RespProtocol(_ -> words, 1, false), writes(strings), log);
+        ports, Scale.CLIENTS, new RespProtocol(_ -> arguments, 1, false), writes(strings), log);
   }
 
   CommandLoop lpush(List<Integer> ports) {
-    byte[] name = word("LPUSH");
-    byte[] key = word("bench-list");
+    byte[] name = ascii("LPUSH");
+    byte[] key = ascii("bench-list");
     RespProtocol protocol = new RespProtocol(set -> List.of(name, key, set.value()), 1, false);
     return new CommandLoop(ports, Scale.CLIENTS, protocol, writes(strings), log);
   }
@@ -128,19 +130,19 @@ final class CommandLoads {
    * Returns a load that updates the score or value of random elements of one collection, whose size
    * stays constant.
    */
-  CommandLoop collection(int port, CollectionType type, int size, boolean waitsForDisks)
+  CommandLoop collection(int port, CollectionType type, int size, boolean waitAof)
       throws IOException, InterruptedException {
     // The hash tag puts the collections of all sizes in the same group.
     String key = "{bench}" + RunLog.label(type) + "-" + size;
     Dataset elements = new Dataset("member-", size, ELEMENT_BYTES);
     fill(port, key, type, elements);
-    byte[] name = word(type.write);
-    byte[] keyBytes = word(key);
-    Function<LoadOperation.Set, List<byte[]>> words =
+    byte[] name = ascii(type.write);
+    byte[] keyBytes = ascii(key);
+    Function<LoadOperation.Set, List<byte[]>> arguments =
         type == CollectionType.ZSET
-            ? set -> List.of(name, keyBytes, word(score(size)), set.key())
+            ? set -> List.of(name, keyBytes, ascii(score(size)), set.key())
             : set -> List.of(name, keyBytes, set.key(), set.value());
-    return loop(port, new RespProtocol(words, 1, waitsForDisks), writes(elements));
+    return loop(port, new RespProtocol(arguments, 1, waitAof), writes(elements));
   }
 
   private static String score(int size) {
@@ -162,7 +164,7 @@ final class CommandLoads {
       for (int done = 0; done < size; done += PROGRESS_ELEMENTS) {
         log.print("filling %s, from element %,d", key, done);
         int first = done;
-        bulk.each(
+        bulk.sendChunked(
             List.of(type.write, key),
             Math.min(PROGRESS_ELEMENTS, size - done),
             i -> {
@@ -180,12 +182,12 @@ final class CommandLoads {
   }
 
   private void fillStrings(int port) throws IOException, InterruptedException {
-    if (filled.contains(port)) {
+    if (preloadedPorts.contains(port)) {
       return;
     }
     SplittableRandom random = new SplittableRandom(1);
     try (BulkCommands bulk = new BulkCommands(port)) {
-      bulk.each(
+      bulk.sendChunked(
           List.of("MSET"),
           strings.initialCount(),
           number -> {
@@ -193,7 +195,7 @@ final class CommandLoads {
             return List.of(text(set.key()), text(set.value()));
           });
     }
-    filled.add(port);
+    preloadedPorts.add(port);
   }
 
   private CommandLoop loop(

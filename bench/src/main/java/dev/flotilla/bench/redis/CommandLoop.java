@@ -1,15 +1,15 @@
 package dev.flotilla.bench.redis;
 
+import dev.flotilla.bench.client.LocalLoadClient;
 import dev.flotilla.bench.client.Reading;
 import dev.flotilla.bench.client.SystemDrivers;
-import dev.flotilla.bench.client.Trial;
 import dev.flotilla.bench.driver.Driver;
 import dev.flotilla.bench.driver.LoadOperation;
+import dev.flotilla.bench.load.ArrivalSchedule;
 import dev.flotilla.bench.load.LoadPlan;
 import dev.flotilla.bench.load.LoadResult;
 import dev.flotilla.bench.load.LoadRun;
 import dev.flotilla.bench.load.OperationSource;
-import dev.flotilla.bench.load.Pace;
 import dev.flotilla.bench.protocol.Protocol;
 import dev.flotilla.bench.protocol.RespProtocol;
 import dev.flotilla.bench.testbed.RunLog;
@@ -49,7 +49,7 @@ public record CommandLoop(
         .failures()
         .forEach((code, all) ->
             log.print("%d failed with %s: %s", all.count(), code, all.first().sample()));
-    Reading reading = Trial.reading(result, leadIn);
+    Reading reading = LocalLoadClient.toReading(result, leadIn);
     int depth = protocol instanceof RespProtocol resp ? resp.depth() : 1;
     return new Reading(
         reading.perSecond() * depth,
@@ -61,7 +61,7 @@ public record CommandLoop(
         reading.details());
   }
 
-  CommandLoop alone() {
+  CommandLoop withOneConnection() {
     return new CommandLoop(ports, 1, protocol, operations, log);
   }
 
@@ -75,7 +75,7 @@ public record CommandLoop(
       }
 
       @Override
-      public void failed(int connection, LoadOperation operation) {
+      public void onFailure(int connection, LoadOperation operation) {
         failures.incrementAndGet();
       }
     };
@@ -102,7 +102,7 @@ public record CommandLoop(
             clients,
             ports.size(),
             source,
-            Pace.CLOSED,
+            ArrivalSchedule.CLOSED_LOOP,
             0,
             (long) (leadIn * 1e9),
             Math.max(1, (long) (seconds * 1e9)));

@@ -32,8 +32,8 @@ import tools.jackson.databind.JsonNode;
  * acknowledged writes that are missing afterwards.
  */
 final class LostWrites {
-  private static final Duration BEFORE = Duration.ofSeconds(1);
-  private static final Duration STALL = Duration.ofSeconds(2);
+  private static final Duration DELAY_BEFORE_FAULT = Duration.ofSeconds(1);
+  private static final Duration FOLLOWER_STALL = Duration.ofSeconds(2);
 
   /** Completes the failover and returns the port that then serves the data. */
   private interface Successor {
@@ -54,27 +54,27 @@ final class LostWrites {
     this.testbed = testbed;
     this.cluster = cluster;
     this.port = port;
-    this.nodes = cluster.clusterFile().path("nodes").valueStream().toList();
+    this.nodes = cluster.processList().path("nodes").valueStream().toList();
     nodes.forEach(node -> pids.put(name(node), node.path("pid").asLong()));
   }
 
-  Reading ofFlotilla(RedisRow fault) throws IOException, InterruptedException {
+  Reading measureFlotilla(RedisRow fault) throws IOException, InterruptedException {
     restartKilled();
     JsonNode leader = leader();
     killed = leader;
     long victim = pids.getOrDefault(name(leader), 0L);
     List<Long> followers = pids.values().stream().filter(pid -> pid != victim).toList();
-    return count(fault, cluster, port, victim, followers, () -> port);
+    return countLostWrites(fault, cluster, port, victim, followers, () -> port);
   }
 
   /**
    * Measures Valkey, promoting the replica with the highest replication offset as Sentinel would.
    */
-  static Reading ofValkey(RedisRow fault, Deployment valkey)
+  static Reading measureValkey(RedisRow fault, Deployment valkey)
       throws IOException, InterruptedException {
     List<Integer> ports = valkey.servers.addresses().stream().map(RedisServers::port).toList();
     List<Long> pids = valkey.pids();
-    return count(
+    return countLostWrites(
         fault,
         valkey,
         ports.getFirst(),
@@ -82,7 +82,7 @@ final class LostWrites {
         pids.subList(1, pids.size()),
         () -> {
           int best = lastOffset(ports.get(1)) >= lastOffset(ports.get(2)) ? 1 : 2;
-          RedisServers.ask(ports.get(best), "REPLICAOF", "NO", "ONE");
+          RedisServers.call(ports.get(best), "REPLICAOF", "NO", "ONE");
           return ports.get(best);
         });
   }
@@ -94,12 +94,12 @@ final class LostWrites {
   private static long lastOffset(int replica) throws IOException, InterruptedException {
     Await.until(
         "a replica has lost its primary",
-        RedisServers.LIMIT,
+        RedisServers.TIMEOUT,
         () -> RedisServers.info(replica, "replication", "master_link_status").equals("down"));
     return Long.parseLong(RedisServers.info(replica, "replication", "master_repl_offset"));
   }
 
-  private static Reading count(
+  private static Reading countLostWrites(
       RedisRow fault,
       Deployment system,
       int port,
@@ -110,7 +110,7 @@ final class LostWrites {
     NewKeys keys = new NewKeys("bench-" + fault.name() + "-");
     long startNanos = System.nanoTime();
     try (ExecutorService thread = Executors.newSingleThreadExecutor()) {
-      double limit = RedisServers.LIMIT.toSeconds();
+      double limit = RedisServers.TIMEOUT.toSeconds();
       Future<?> load =
           thread.submit(() ->
               CommandLoop.run(
@@ -121,11 +121,11 @@ final class LostWrites {
                   0,
                   limit));
       try {
-        Await.until("a write succeeds", RedisServers.LIMIT, () -> keys.successes.get() > 0);
-        Thread.sleep(BEFORE);
+        Await.until("a write succeeds", RedisServers.TIMEOUT, () -> keys.successes.get() > 0);
+        Thread.sleep(DELAY_BEFORE_FAULT);
         if (fault == RedisRow.STALL) {
           system.signal("STOP", followers);
-          Thread.sleep(STALL);
+          Thread.sleep(FOLLOWER_STALL);
         }
         system.signal("KILL", List.of(leader));
       } finally {
@@ -137,12 +137,12 @@ final class LostWrites {
       throw new IOException("the writers have failed: " + e.getCause(), e);
     }
     return Reading.of(keys.successes.get(), startNanos, 0)
-        .with(RedisRow.ACKNOWLEDGED, keys.successes.get())
-        .with(RedisRow.LOST, keys.missingAt(successor.port()));
+        .withDetail(RedisRow.ACKNOWLEDGED, keys.successes.get())
+        .withDetail(RedisRow.LOST, keys.countMissing(successor.port()));
   }
 
   private JsonNode leader() throws IOException, InterruptedException {
-    Await.until("a node leads g1", RedisServers.LIMIT, () -> findLeader() != null);
+    Await.until("a node leads g1", RedisServers.TIMEOUT, () -> findLeader() != null);
     JsonNode leader = findLeader();
     if (leader == null) {
       throw new IOException("no node leads g1");
@@ -167,8 +167,8 @@ final class LostWrites {
       Process process =
           cluster.processes.start(
               name,
-              testbed.environment.flotilla("node", name, "--cluster=" + cluster.data()),
-              testbed.variables());
+              testbed.environment.flotilla("node", name, "--cluster=" + cluster.dataDirectory()),
+              testbed.serverVariables());
       pids.put(name, process.pid());
       RedisServers.awaitReady(process, name, () -> LocalHttp.isReady(node.path("http").asString()));
     }
@@ -190,12 +190,12 @@ final class LostWrites {
     private int next;
 
     NewKeys(String prefix) {
-      data = new Dataset(prefix, Dataset.MAX_LOADED, Scale.VALUE_BYTES);
+      data = new Dataset(prefix, Dataset.MAX_INITIAL_KEYS, Scale.VALUE_BYTES);
     }
 
     @Override
     public @Nullable LoadOperation next(int connection) {
-      if (stopped || next == Dataset.MAX_LOADED) {
+      if (stopped || next == Dataset.MAX_INITIAL_KEYS) {
         return null;
       }
       inFlight[connection] = next;
@@ -203,17 +203,17 @@ final class LostWrites {
     }
 
     @Override
-    public @Nullable LoadOperation succeeded(int connection, CheckedAnswer answer) {
+    public @Nullable LoadOperation onSuccess(int connection, CheckedAnswer answer) {
       acknowledged.set(inFlight[connection]);
       successes.incrementAndGet();
       return null;
     }
 
-    long missingAt(int port) throws IOException, InterruptedException {
+    long countMissing(int port) throws IOException, InterruptedException {
       int[] numbers = acknowledged.stream().toArray();
       try (BulkCommands bulk = new BulkCommands(port)) {
         List<String> found =
-            bulk.each(
+            bulk.sendChunked(
                 List.of("EXISTS"),
                 numbers.length,
                 i -> List.of(BulkCommands.text(data.key(numbers[i]))));

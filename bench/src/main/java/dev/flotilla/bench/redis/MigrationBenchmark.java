@@ -48,7 +48,7 @@ public final class MigrationBenchmark extends Benchmark {
   }
 
   @Override
-  protected Scale plan() {
+  protected Scale validateOptions() {
     require(keys >= FEW_KEYS, "--keys: at least 10,000");
     return new Scale(1, false);
   }
@@ -74,7 +74,7 @@ public final class MigrationBenchmark extends Benchmark {
       table.append(
           row(
               "founding from the file, until Ready",
-              steps.foundCluster(),
+              steps.bootstrapFromDump(),
               "Redis's loading",
               load));
     }
@@ -97,8 +97,8 @@ public final class MigrationBenchmark extends Benchmark {
     return table.toString();
   }
 
-  private static String row(String step, double seconds, String against, double unit) {
+  private static String row(String step, double seconds, String baseline, double baselineSeconds) {
     return "| %s | %.2f | %s | %.2f | %.1f |%n"
-        .formatted(step, seconds, against, unit, seconds / unit);
+        .formatted(step, seconds, baseline, baselineSeconds, seconds / baselineSeconds);
   }
 }

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * Redis and Flotilla. Times are in seconds.
  */
 final class MigrationSteps {
-  private static final Duration LIMIT = Duration.ofHours(2);
+  private static final Duration TIMEOUT = Duration.ofHours(2);
   private static final int VALUE_BYTES = 256;
   private static final int WRITES_PER_STEP = 20;
 
@@ -44,15 +44,15 @@ final class MigrationSteps {
   private final Testbed testbed;
   private final Processes processes;
   private final int redisPort;
-  private final int ownPort;
+  private final int flotillaPort;
   private final SplittableRandom random = new SplittableRandom(1);
   private @Nullable Deployment cluster;
 
   MigrationSteps(Testbed testbed) throws IOException, InterruptedException {
     this.testbed = testbed;
-    this.processes = testbed.processes("migration");
+    this.processes = testbed.newProcesses("migration");
     this.redisPort = testbed.environment.basePort() + Testbed.Kind.VALKEY.portOffset;
-    this.ownPort = redisPort + 1;
+    this.flotillaPort = redisPort + 1;
     RedisServers.launch(
         processes,
         List.of(),
@@ -68,20 +68,20 @@ final class MigrationSteps {
   void fillRedis(int keys) throws IOException, InterruptedException {
     timeRedis("flushall");
     try (BulkCommands redis = new BulkCommands(redisPort)) {
-      for (int from = 0; from < keys; from += BulkCommands.ELEMENTS) {
+      for (int from = 0; from < keys; from += BulkCommands.ELEMENTS_PER_COMMAND) {
         redis.pipeline(
-            IntStream.range(from, Math.min(keys, from + BulkCommands.ELEMENTS))
-                .mapToObj(this::write)
+            IntStream.range(from, Math.min(keys, from + BulkCommands.ELEMENTS_PER_COMMAND))
+                .mapToObj(this::writeCommand)
                 .toList());
       }
-      redis.each(
+      redis.sendChunked(
           List.of("ZADD", "board"),
           keys / 2,
           i -> List.of("" + i * 7_919L % 100_003, "player:" + i));
     }
   }
 
-  private List<String> write(int key) {
+  private List<String> writeCommand(int key) {
     byte[] bytes = new byte[VALUE_BYTES / 2];
     random.nextBytes(bytes);
     String value = HexFormat.of().formatHex(bytes);
@@ -92,26 +92,26 @@ final class MigrationSteps {
     };
   }
 
-  double timeRedis(String... words) throws IOException, InterruptedException {
+  double timeRedis(String... arguments) throws IOException, InterruptedException {
     return time(
-        words[0],
-        Stream.concat(Stream.of("redis-cli", "-e", "-p", "" + redisPort), Stream.of(words))
+        arguments[0],
+        Stream.concat(Stream.of("redis-cli", "-e", "-p", "" + redisPort), Stream.of(arguments))
             .toList());
   }
 
   /** Replaces the cluster with a new one, and returns the time until it was ready. */
-  double startCluster(String... further) throws IOException, InterruptedException {
+  double startCluster(String... extraOptions) throws IOException, InterruptedException {
     testbed.keepOnly(Set.of());
     List<String> options = new ArrayList<>(List.of("--groups=3", "--nodes=3"));
-    options.addAll(List.of(further));
-    Map<String, String> variables = new HashMap<>(testbed.variables());
-    variables.put("FLOTILLA_BALANCER_REDIS", "127.0.0.1:" + ownPort);
+    options.addAll(List.of(extraOptions));
+    Map<String, String> variables = new HashMap<>(testbed.serverVariables());
+    variables.put("FLOTILLA_BALANCER_REDIS", "127.0.0.1:" + flotillaPort);
     long start = System.nanoTime();
     cluster = testbed.start(Testbed.Kind.SERVERS, new FlotillaStarter(0, options, variables));
     return secondsSince(start, "start");
   }
 
-  double foundCluster() throws IOException, InterruptedException {
+  double bootstrapFromDump() throws IOException, InterruptedException {
     double seconds = startCluster("--restore=" + dump());
     requireAllKeys();
     return seconds;
@@ -128,7 +128,7 @@ final class MigrationSteps {
   }
 
   private void requireAllKeys() throws IOException {
-    if (!RedisServers.ask(ownPort, "DBSIZE").equals(RedisServers.ask(redisPort, "DBSIZE"))) {
+    if (!RedisServers.call(flotillaPort, "DBSIZE").equals(RedisServers.call(redisPort, "DBSIZE"))) {
       throw new IOException("the cluster has not as many keys as Redis");
     }
   }
@@ -140,7 +140,7 @@ final class MigrationSteps {
     startCluster();
     LiveTimes in = copyUnderWrites("import", redisPort, keys);
     timeRedis("flushall");
-    return List.of(in, copyUnderWrites("export", ownPort, keys));
+    return List.of(in, copyUnderWrites("export", flotillaPort, keys));
   }
 
   private LiveTimes copyUnderWrites(String direction, int sourcePort, int keys)
@@ -151,13 +151,16 @@ final class MigrationSteps {
         processes.start(
             name, command(direction, "--redis=redis://127.0.0.1:" + redisPort), Map.of());
     try (BulkCommands writer = new BulkCommands(sourcePort)) {
-      for (long steps = 0; !Files.readString(processes.log(name)).contains("press Ctrl-C"); ) {
+      for (long steps = 0; !Files.readString(processes.logFile(name)).contains("press Ctrl-C"); ) {
         long due = (System.nanoTime() - start) / WRITE_INTERVAL.toNanos();
-        if (copy.waitFor(WRITE_INTERVAL) || System.nanoTime() - start > LIMIT.toNanos()) {
+        if (copy.waitFor(WRITE_INTERVAL) || System.nanoTime() - start > TIMEOUT.toNanos()) {
           throw new IOException(name + " has not asked for the stop");
         }
         writer.pipeline(
-            random.ints((due - steps) * WRITES_PER_STEP, 0, keys).mapToObj(this::write).toList());
+            random
+                .ints((due - steps) * WRITES_PER_STEP, 0, keys)
+                .mapToObj(this::writeCommand)
+                .toList());
         steps = due;
       }
     }
@@ -181,13 +184,14 @@ final class MigrationSteps {
   private double time(String name, List<String> command) throws IOException, InterruptedException {
     long start = System.nanoTime();
     awaitSuccess(
-        name, processes.startInto(processes.directory().resolve(name + ".out"), name, command));
+        name,
+        processes.startWithOutputFile(processes.directory().resolve(name + ".out"), name, command));
     return secondsSince(start, name);
   }
 
   private static void awaitSuccess(String name, Process process)
       throws IOException, InterruptedException {
-    if (!process.waitFor(LIMIT) || process.exitValue() != 0) {
+    if (!process.waitFor(TIMEOUT) || process.exitValue() != 0) {
       throw new IOException(name + " has failed");
     }
   }

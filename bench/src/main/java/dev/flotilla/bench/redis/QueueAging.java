@@ -21,13 +21,13 @@ import java.util.SplittableRandom;
  */
 record QueueAging(int port, List<String> nodes, int pushes) {
   static final int ELEMENT_BYTES = 64;
-  static final String OLD = "{bench}old";
-  static final String NEW = "{bench}new";
+  static final String AGED_KEY = "{bench}old";
+  static final String FRESH_KEY = "{bench}new";
 
-  private static final int COPIES = 3;
+  private static final int REPLICAS = 3;
   private static final double MIB = 1 << 20;
-  private static final String STATE = "flotilla_state_disk_bytes";
-  private static final String LOG = "flotilla_wal_size_bytes";
+  private static final String STATE_BYTES_METRIC = "flotilla_state_disk_bytes";
+  private static final String WAL_BYTES_METRIC = "flotilla_wal_size_bytes";
 
   /** Returns the length of both lists. */
   private int length() {
@@ -40,47 +40,47 @@ record QueueAging(int port, List<String> nodes, int pushes) {
    * @param settleSeconds the time that the nodes get to reclaim disk space
    */
   Reading age(double settleSeconds) throws IOException, InterruptedException {
-    double stateBefore = sum(STATE);
-    double logBefore = sum(LOG);
+    double stateBefore = sum(STATE_BYTES_METRIC);
+    double logBefore = sum(WAL_BYTES_METRIC);
     Reading reading = pushAndPop();
-    double stateAtOnce = sum(STATE);
+    double stateBeforeSettling = sum(STATE_BYTES_METRIC);
     Thread.sleep(Timing.duration(settleSeconds));
-    double state = sum(STATE);
-    double pushed = (double) pushes * ELEMENT_BYTES * COPIES;
+    double state = sum(STATE_BYTES_METRIC);
+    double pushed = (double) pushes * ELEMENT_BYTES * REPLICAS;
     return reading
-        .with("state before, MiB", stateBefore / MIB)
-        .with("state at once, MiB", stateAtOnce / MIB)
-        .with("state later, MiB", state / MIB)
-        .with("log before, MiB", logBefore / MIB)
-        .with("log later, MiB", sum(LOG) / MIB)
-        .with(RedisRow.KEPT, 100 * Math.max(0, state - stateBefore) / pushed);
+        .withDetail("state before, MiB", stateBefore / MIB)
+        .withDetail("state at once, MiB", stateBeforeSettling / MIB)
+        .withDetail("state later, MiB", state / MIB)
+        .withDetail("log before, MiB", logBefore / MIB)
+        .withDetail("log later, MiB", sum(WAL_BYTES_METRIC) / MIB)
+        .withDetail(RedisRow.RETAINED_PERCENT, 100 * Math.max(0, state - stateBefore) / pushed);
   }
 
   private Reading pushAndPop() throws IOException, InterruptedException {
     try (BulkCommands bulk = new BulkCommands(port)) {
-      bulk.call("DEL", OLD, NEW);
-      push(bulk, OLD, length());
+      bulk.call("DEL", AGED_KEY, FRESH_KEY);
+      push(bulk, AGED_KEY, length());
       long startNanos = System.nanoTime();
-      int step = BulkCommands.DEPTH * BulkCommands.ELEMENTS;
+      int step = BulkCommands.PIPELINE_DEPTH * BulkCommands.ELEMENTS_PER_COMMAND;
       for (int done = 0; done < pushes; done += step) {
         int count = Math.min(step, pushes - done);
-        push(bulk, OLD, count);
+        push(bulk, AGED_KEY, count);
         List<List<String>> pops =
             new ArrayList<>(
                 Collections.nCopies(
-                    count / BulkCommands.ELEMENTS,
-                    List.of("LPOP", OLD, "" + BulkCommands.ELEMENTS)));
-        if (count % BulkCommands.ELEMENTS > 0) {
-          pops.add(List.of("LPOP", OLD, "" + count % BulkCommands.ELEMENTS));
+                    count / BulkCommands.ELEMENTS_PER_COMMAND,
+                    List.of("LPOP", AGED_KEY, "" + BulkCommands.ELEMENTS_PER_COMMAND)));
+        if (count % BulkCommands.ELEMENTS_PER_COMMAND > 0) {
+          pops.add(List.of("LPOP", AGED_KEY, "" + count % BulkCommands.ELEMENTS_PER_COMMAND));
         }
         bulk.pipeline(pops);
       }
       Reading reading = Reading.of(pushes, startNanos, 0);
-      String left = bulk.call("LLEN", OLD);
+      String left = bulk.call("LLEN", AGED_KEY);
       if (!left.equals("" + length())) {
         throw new IOException("the queue has " + left + " elements in place of " + length());
       }
-      push(bulk, NEW, length());
+      push(bulk, FRESH_KEY, length());
       return reading;
     }
   }
@@ -89,7 +89,7 @@ record QueueAging(int port, List<String> nodes, int pushes) {
       throws IOException, InterruptedException {
     Dataset jobs = new Dataset("", count, ELEMENT_BYTES);
     SplittableRandom random = new SplittableRandom();
-    bulk.each(
+    bulk.sendChunked(
         List.of("RPUSH", queue),
         count,
         i -> List.of(BulkCommands.text(jobs.set(i, random).value())));

@@ -20,7 +20,7 @@ record QueueLoads(int port) {
   private static final int WORKERS = 1_000;
   private static final String QUEUE = "{bench}waking";
   private static final String JOB = "0".repeat(QueueAging.ELEMENT_BYTES);
-  private static final Duration QUIET_LIMIT = Duration.ofSeconds(30);
+  private static final Duration WAIT_TIMEOUT = Duration.ofSeconds(30);
 
   /**
    * The delay before each timed push, which lets the followers and the worker's initial read
@@ -36,7 +36,8 @@ record QueueLoads(int port) {
   }
 
   /** Measures the latency of a SET in the queue's group, as a baseline for the wake-up latency. */
-  Reading commits(double leadIn, double seconds) throws IOException, InterruptedException {
+  Reading measureSetLatency(double leadIn, double seconds)
+      throws IOException, InterruptedException {
     try (RespConnection client = new RespConnection(port)) {
       return repeat(
           leadIn,
@@ -52,21 +53,22 @@ record QueueLoads(int port) {
    * Measures the time from sending a push until a worker that is blocked in BLPOP receives the
    * element.
    */
-  Reading wakings(double leadIn, double seconds) throws IOException, InterruptedException {
+  Reading measureWakeUpLatency(double leadIn, double seconds)
+      throws IOException, InterruptedException {
     Histogram afterReply = new Histogram(3);
     try (RespConnection producer = new RespConnection(port);
         RespConnection worker = new RespConnection(port)) {
-      producer.require("DEL", QUEUE);
+      producer.callOrThrow("DEL", QUEUE);
       Step wake =
           () -> {
             worker.send(List.of("BLPOP", QUEUE, "0"));
             Thread.sleep(PAUSE);
             Await.until(
                 "the worker is blocked",
-                QUIET_LIMIT,
-                () -> !producer.require("INFO", "clients").contains("\nblocked_clients:0"));
+                WAIT_TIMEOUT,
+                () -> !producer.callOrThrow("INFO", "clients").contains("\nblocked_clients:0"));
             long sentNanos = System.nanoTime();
-            producer.require("RPUSH", QUEUE, JOB);
+            producer.callOrThrow("RPUSH", QUEUE, JOB);
             long repliedNanos = System.nanoTime();
             expectJob(worker, QUEUE);
             long endNanos = System.nanoTime();
@@ -76,7 +78,7 @@ record QueueLoads(int port) {
       repeat(0, leadIn, wake);
       afterReply.reset();
       return repeat(0, seconds, wake)
-          .with(RedisRow.AFTER_REPLY, afterReply.getValueAtPercentile(50) / 1e6);
+          .withDetail(RedisRow.P50_AFTER_PUSH_REPLY, afterReply.getValueAtPercentile(50) / 1e6);
     }
   }
 
@@ -91,7 +93,7 @@ record QueueLoads(int port) {
             leadIn,
             seconds,
             () -> {
-              client.require("RPUSH", queue, JOB);
+              client.callOrThrow("RPUSH", queue, JOB);
               return timed(client, "LPOP", queue);
             });
       }
@@ -102,9 +104,9 @@ record QueueLoads(int port) {
    * Measures the servers' CPU usage with and without blocked workers. Each worker blocks on a
    * separate list or stream, and must receive an element from it at the end.
    */
-  Reading blocked(List<Long> pids, double seconds, boolean onStreams)
+  Reading measureBlockedCpu(List<Long> pids, double seconds, boolean onStreams)
       throws IOException, InterruptedException {
-    double without = percentOfACore(pids, seconds);
+    double cpuWithoutWorkers = percentOfACore(pids, seconds);
     List<RespConnection> workers = new ArrayList<>();
     try (BulkCommands producer = new BulkCommands(port)) {
       List<List<String>> pushes = new ArrayList<>();
@@ -124,17 +126,17 @@ record QueueLoads(int port) {
       }
       Await.until(
           "all workers are blocked",
-          RedisServers.LIMIT,
+          RedisServers.TIMEOUT,
           () -> RedisServers.info(port, "clients", "blocked_clients").equals("" + WORKERS));
-      double with = percentOfACore(pids, seconds);
+      double cpuWithWorkers = percentOfACore(pids, seconds);
       producer.pipeline(pushes);
       for (int i = 0; i < WORKERS; i++) {
         expectJob(workers.get(i), "bench-idle-" + i + (onStreams ? " 1-0 job" : ""));
       }
-      producer.each(List.of("DEL"), WORKERS, i -> List.of("bench-idle-" + i));
+      producer.sendChunked(List.of("DEL"), WORKERS, i -> List.of("bench-idle-" + i));
       return new Reading(0, seconds, 0, 0, 0, 0)
-          .with(RedisRow.WITHOUT_WORKERS, without)
-          .with(RedisRow.WITH_WORKERS, with);
+          .withDetail(RedisRow.CPU_WITHOUT_WORKERS, cpuWithoutWorkers)
+          .withDetail(RedisRow.CPU_WITH_WORKERS, cpuWithWorkers);
     } finally {
       for (RespConnection worker : workers) {
         worker.close();
@@ -144,7 +146,7 @@ record QueueLoads(int port) {
 
   private static double percentOfACore(List<Long> pids, double seconds)
       throws InterruptedException {
-    ProcessUsage.awaitQuiet(() -> ProcessUsage.of(pids), QUIET_LIMIT);
+    ProcessUsage.awaitQuiet(() -> ProcessUsage.of(pids), WAIT_TIMEOUT);
     ProcessUsage before = ProcessUsage.of(pids);
     long startNanos = System.nanoTime();
     Thread.sleep(Timing.duration(seconds));
@@ -154,7 +156,7 @@ record QueueLoads(int port) {
   }
 
   private static void expectJob(RespConnection worker, String queue) throws IOException {
-    String reply = worker.reply();
+    String reply = worker.readReply();
     if (!reply.equals(queue + " " + JOB)) {
       throw new IOException("a worker got this in place of its job: " + reply);
     }
@@ -162,7 +164,7 @@ record QueueLoads(int port) {
 
   private static long timed(RespConnection client, String... command) throws IOException {
     long startNanos = System.nanoTime();
-    if (client.require(command).isEmpty()) {
+    if (client.callOrThrow(command).isEmpty()) {
       throw new IOException(command[0] + " has found nothing");
     }
     return System.nanoTime() - startNanos;
@@ -178,10 +180,10 @@ record QueueLoads(int port) {
     do {
       nanos.recordValue(step.run());
     } while (System.nanoTime() - startNanos < seconds * 1e9);
-    double took = (System.nanoTime() - startNanos) / 1e9;
+    double elapsedSeconds = (System.nanoTime() - startNanos) / 1e9;
     return new Reading(
-        nanos.getTotalCount() / took,
-        took,
+        nanos.getTotalCount() / elapsedSeconds,
+        elapsedSeconds,
         leadIn,
         nanos.getValueAtPercentile(50) / 1e6,
         nanos.getValueAtPercentile(99) / 1e6,

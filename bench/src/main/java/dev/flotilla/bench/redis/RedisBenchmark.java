@@ -18,7 +18,7 @@ import dev.flotilla.bench.testbed.Scale;
 import dev.flotilla.bench.testbed.Testbed;
 import dev.flotilla.bench.testbed.Testbed.Kind;
 import dev.flotilla.bench.testbed.Timing;
-import dev.flotilla.bench.testbed.Turns;
+import dev.flotilla.bench.testbed.TrialRunner;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -55,7 +55,7 @@ import tools.jackson.databind.json.JsonMapper;
 public final class RedisBenchmark extends Benchmark {
   private static final String VALKEY = "valkey";
   private static final String KVROCKS = "kvrocks";
-  private static final int LARGE_TIMES = 10;
+  private static final int LARGE_SIZE_FACTOR = 10;
   private static final int STALE_PORT_OFFSET = 290;
 
   /**
@@ -68,7 +68,7 @@ public final class RedisBenchmark extends Benchmark {
    * The factor by which idle measurements are lengthened, because Linux reports CPU time in 10 ms
    * ticks.
    */
-  private static final int IDLE_TIMES = 5;
+  private static final int IDLE_DURATION_FACTOR = 5;
 
   @Mixin private Timing timing = new Timing(3, 2, 90);
 
@@ -102,7 +102,7 @@ public final class RedisBenchmark extends Benchmark {
       paramLabel = "DIRECTORY",
       description =
           "Writes to the running flotilla up with this data directory, and starts none. With --against, give one for each build.")
-  private @Nullable List<Path> running;
+  private @Nullable List<Path> existingCluster;
 
   @Option(
       names = "--interleave",
@@ -151,10 +151,10 @@ public final class RedisBenchmark extends Benchmark {
   }
 
   @Override
-  protected Scale plan() {
-    require(keys >= 100 && keys <= Dataset.MAX_LOADED, "--keys: from 100 to 10,000,000");
+  protected Scale validateOptions() {
+    require(keys >= 100 && keys <= Dataset.MAX_INITIAL_KEYS, "--keys: from 100 to 10,000,000");
     require(
-        members >= 100 && members <= Dataset.MAX_LOADED / LARGE_TIMES,
+        members >= 100 && members <= Dataset.MAX_INITIAL_KEYS / LARGE_SIZE_FACTOR,
         "--members: from 100 to 1,000,000");
     require(pending >= 1, "--pending: at least 1");
     require(pushes >= 1_000 && pushes <= 1_000_000_000, "--pushes: from 1,000 to a billion");
@@ -162,20 +162,21 @@ public final class RedisBenchmark extends Benchmark {
         List.of(VALKEY, KVROCKS, "none").containsAll(rivals),
         "--rivals knows valkey, kvrocks and none, not " + rivals);
     require(
-        running == null || !only.contains(RedisPart.FAILOVER),
+        existingCluster == null || !only.contains(RedisPart.FAILOVER),
         "--cluster: the part failover kills nodes, and needs a cluster of its own");
     require(
-        running == null || !only.contains(RedisPart.GET_STALE),
+        existingCluster == null || !only.contains(RedisPart.GET_STALE),
         "--cluster: the part get-stale opens a port, and needs a cluster of its own");
     require(
-        running == null || running.size() == 1 + (against == null ? 0 : against.size()),
+        existingCluster == null
+            || existingCluster.size() == 1 + (against == null ? 0 : against.size()),
         "--cluster: give one for each build");
     return timing.scale();
   }
 
   private boolean isChosen(RedisPart part) {
     return only.isEmpty()
-        ? part.isDefault() && (running == null || part != RedisPart.FAILOVER)
+        ? part.isDefault() && (existingCluster == null || part != RedisPart.FAILOVER)
         : only.contains(part);
   }
 
@@ -189,7 +190,7 @@ public final class RedisBenchmark extends Benchmark {
   }
 
   @Override
-  protected Map<String, Starter> programs() {
+  protected Map<String, Starter> comparedSystems() {
     Map<String, Starter> programs = new TreeMap<>(Map.of(VALKEY, valkey, KVROCKS, kvrocks));
     programs.keySet().retainAll(alone ? List.of() : rivals);
     return programs;
@@ -197,31 +198,31 @@ public final class RedisBenchmark extends Benchmark {
 
   /** Also records which systems are installed, namely those that reported a version. */
   @Override
-  protected StoredRun begin(Testbed testbed) throws IOException, InterruptedException {
-    StoredRun empty = super.begin(testbed);
+  protected StoredRun initialResults(Testbed testbed) throws IOException, InterruptedException {
+    StoredRun empty = super.initialResults(testbed);
     installed = empty.conditions().versions().keySet();
     return empty;
   }
 
   @Override
   protected int measure(Builds builds) throws IOException, InterruptedException {
-    Iterator<Path> clusters = running == null ? null : running.iterator();
+    Iterator<Path> clusters = existingCluster == null ? null : existingCluster.iterator();
     return run(
         builds,
-        (testbed, turns) ->
-            new Run(testbed, turns, clusters == null ? null : clusters.next()).measure());
+        (testbed, runner) ->
+            new Run(testbed, runner, clusters == null ? null : clusters.next()).measure());
   }
 
   @Override
-  protected String remarks(StoredRun run) {
+  protected String reportAppendix(StoredRun run) {
     return RedisPage.targets(run);
   }
 
   /** The servers and workloads for one Flotilla build. */
   private final class Run {
     private final Testbed testbed;
-    private final Turns turns;
-    private final RedisTurns loads;
+    private final TrialRunner runner;
+    private final RedisLoadRunner loads;
     private final CommandLoads commands;
     private final CommandLoads manyKeys;
     private final QueueLoads queues;
@@ -231,25 +232,25 @@ public final class RedisBenchmark extends Benchmark {
     private final int port;
     private final Map<Kind, Deployment> others = new EnumMap<>(Kind.class);
 
-    Run(Testbed testbed, Turns turns, @Nullable Path existing)
+    Run(Testbed testbed, TrialRunner runner, @Nullable Path existing)
         throws IOException, InterruptedException {
       this.testbed = testbed;
-      this.turns = turns;
-      this.loads = new RedisTurns(turns, timing, testbed.log);
+      this.runner = runner;
+      this.loads = new RedisLoadRunner(runner, timing, testbed.log);
       this.commands = new CommandLoads("bench-", keys, testbed.log);
-      this.manyKeys = new CommandLoads("bench-many-", LARGE_TIMES * keys, testbed.log);
+      this.manyKeys = new CommandLoads("bench-many-", LARGE_SIZE_FACTOR * keys, testbed.log);
       if (existing == null) {
         cluster =
             isChosen(RedisPart.GET_STALE)
-                ? testbed.up(
+                ? testbed.startFlotilla(
                     "--groups=3",
                     "--nodes=3",
                     "--set=balancer.redis-stale=127.0.0.1:" + stalePort())
-                : testbed.up("--groups=3", "--nodes=3");
-        data = cluster.data();
+                : testbed.startFlotilla("--groups=3", "--nodes=3");
+        data = cluster.dataDirectory();
       } else {
         data = existing.toAbsolutePath();
-        cluster = testbed.start(Kind.SERVERS, new RedisServers.Running(data));
+        cluster = testbed.start(Kind.SERVERS, new RedisServers.ExistingCluster(data));
       }
       JsonNode file = JsonMapper.shared().readTree(Files.readString(data.resolve("cluster.json")));
       JsonNode address = file.path("balancer").path("redis");
@@ -269,10 +270,10 @@ public final class RedisBenchmark extends Benchmark {
       for (RedisPart part : withBaselines()) {
         loads.attempt(part.toString(), () -> prepare(part));
         if (isChosen(part) && installed.contains(VALKEY)) {
-          loads.attempt(part + " on valkey", () -> prepareRival(part, Subject.VALKEY));
+          loads.attempt(part + " on valkey", () -> prepareCompetitor(part, Subject.VALKEY));
         }
         if (isChosen(part) && installed.contains(KVROCKS) && part != RedisPart.BULLMQ) {
-          loads.attempt(part + " on kvrocks", () -> prepareRival(part, Subject.KVROCKS));
+          loads.attempt(part + " on kvrocks", () -> prepareCompetitor(part, Subject.KVROCKS));
         }
       }
       loads.warmUp();
@@ -282,13 +283,13 @@ public final class RedisBenchmark extends Benchmark {
         loads.interleave(this::pids, interleave);
       }
       if (isChosen(RedisPart.BLOCKED)) {
-        blocked(RedisRow.BLOCKED);
+        measureBlocked(RedisRow.BLOCKED);
       }
       if (isChosen(RedisPart.BLOCKED_CONSUMERS)) {
-        blocked(RedisRow.BLOCKED_CONSUMERS);
+        measureBlocked(RedisRow.BLOCKED_CONSUMERS);
       }
       if (isChosen(RedisPart.FAILOVER)) {
-        failovers();
+        measureFailovers();
       }
       loads.requireNoFailures();
     }
@@ -296,7 +297,7 @@ public final class RedisBenchmark extends Benchmark {
     private void prepare(RedisPart part) throws IOException, InterruptedException {
       switch (part) {
         case SET -> add(RedisRow.SET, commands.set(port, false));
-        case HTTP_SET -> add(RedisRow.HTTP_SET, commands.forms(cluster.address(), port, true));
+        case HTTP_SET -> add(RedisRow.HTTP_SET, commands.formPosts(cluster.address(), port, true));
         case HSET -> add(RedisRow.HSET, commands.hset(port, false));
         case MULTI -> add(RedisRow.MULTI, commands.multi(port, false));
         case PIPELINE -> add(RedisRow.PIPELINE, commands.pipelines(port, true, false));
@@ -308,28 +309,31 @@ public final class RedisBenchmark extends Benchmark {
             add(RedisRow.ZADD, commands.collection(port, CollectionType.ZSET, members, false));
         case GET, GET_PIPELINE, GET_ALONE, GET_UNCACHED, GET_STALE ->
             prepareReads(part, Subject.FLOTILLA);
-        case HTTP_GET -> add(RedisRow.HTTP_GET, commands.forms(cluster.address(), port, false));
-        case BULLMQ -> add(RedisRow.JOBS, BullJobs.start(testbed, List.of(port), false));
-        case BULLMQ_TWO -> add(RedisRow.JOBS_TWO, BullJobs.start(testbed, bothBalancers(), false));
+        case HTTP_GET -> add(RedisRow.HTTP_GET, commands.formPosts(cluster.address(), port, false));
+        case BULLMQ -> add(RedisRow.JOBS, BullMqLoad.start(testbed, List.of(port), false));
+        case BULLMQ_TWO ->
+            add(RedisRow.JOBS_TWO, BullMqLoad.start(testbed, bothBalancers(), false));
         case STREAM -> add(RedisRow.STREAM, StreamQueueLoad.prepare(port, false, 0));
         case STREAM_PENDING ->
             add(RedisRow.STREAM_PENDING, StreamQueueLoad.prepare(port, false, pending));
         case WAKING -> {
           if (!alone) {
-            add(RedisRow.COMMIT, queues::commits);
+            add(RedisRow.COMMIT, queues::measureSetLatency);
           }
-          add(RedisRow.WAKING, queues::wakings);
+          add(RedisRow.WAKING, queues::measureWakeUpLatency);
         }
         case AGING -> {
           testbed.log.print("pushing and popping %,d elements", pushes);
           store(
               RedisRow.DISK, 1, Subject.FLOTILLA, new QueueAging(port, nodes, pushes).age(settle));
-          add(RedisRow.NEW_QUEUE, queues.pops(QueueAging.NEW));
-          add(RedisRow.OLD_QUEUE, queues.pops(QueueAging.OLD));
+          add(RedisRow.NEW_QUEUE, queues.pops(QueueAging.FRESH_KEY));
+          add(RedisRow.OLD_QUEUE, queues.pops(QueueAging.AGED_KEY));
         }
         case SIZES -> {
           add(RedisRow.SMALL, commands.collection(port, collection, members, false));
-          add(RedisRow.LARGE, commands.collection(port, collection, LARGE_TIMES * members, false));
+          add(
+              RedisRow.LARGE,
+              commands.collection(port, collection, LARGE_SIZE_FACTOR * members, false));
         }
         // These parts run after all other measurements.
         case BLOCKED, BLOCKED_CONSUMERS, FAILOVER -> {}
@@ -338,25 +342,28 @@ public final class RedisBenchmark extends Benchmark {
 
     private void prepareReads(RedisPart part, Subject subject)
         throws IOException, InterruptedException {
-      boolean isOurs = subject == Subject.FLOTILLA;
-      int at = isOurs ? port : portOf(subject);
-      CommandLoop get = commands.get(at);
+      boolean isFlotilla = subject == Subject.FLOTILLA;
+      int serverPort = isFlotilla ? port : portOf(subject);
+      CommandLoop get = commands.get(serverPort);
       switch (part) {
         case GET_PIPELINE ->
             loads.add(
                 new RedisLoad(
-                    RedisRow.GET_PIPELINE, subject, commands.pipelines(at, false, false)));
-        case GET_ALONE -> loads.add(new RedisLoad(RedisRow.GET_ALONE, subject, get.alone()));
+                    RedisRow.GET_PIPELINE, subject, commands.pipelines(serverPort, false, false)));
+        case GET_ALONE ->
+            loads.add(new RedisLoad(RedisRow.GET_ALONE, subject, get.withOneConnection()));
         case GET_UNCACHED -> {
-          CommandLoop many = manyKeys.get(at);
+          CommandLoop many = manyKeys.get(serverPort);
           loads.add(
               new RedisLoad(
-                  RedisRow.GET_UNCACHED, subject, isOurs ? manyKeys.getAt(smallBalancer()) : many));
+                  RedisRow.GET_UNCACHED,
+                  subject,
+                  isFlotilla ? manyKeys.getPreloaded(smallBalancer()) : many));
         }
         case GET_STALE -> {
-          CommandLoop stale = isOurs ? commands.getAt(stalePort()) : get;
+          CommandLoop stale = isFlotilla ? commands.getPreloaded(stalePort()) : get;
           loads.add(new RedisLoad(RedisRow.GET_STALE, subject, stale));
-          loads.add(new RedisLoad(RedisRow.GET_STALE_ALONE, subject, stale.alone()));
+          loads.add(new RedisLoad(RedisRow.GET_STALE_ALONE, subject, stale.withOneConnection()));
         }
         default -> loads.add(new RedisLoad(RedisRow.GET, subject, get));
       }
@@ -366,10 +373,10 @@ public final class RedisBenchmark extends Benchmark {
       return anotherBalancer(Kind.SMALL_BALANCER, Map.of("FLOTILLA_JAVA_OPTS", SMALL_HEAP));
     }
 
-    private int anotherBalancer(Kind kind, Map<String, String> more)
+    private int anotherBalancer(Kind kind, Map<String, String> extra)
         throws IOException, InterruptedException {
-      Map<String, String> variables = new TreeMap<>(testbed.variables());
-      variables.putAll(more);
+      Map<String, String> variables = new TreeMap<>(testbed.serverVariables());
+      variables.putAll(extra);
 
       return portOf(
           kind,
@@ -380,44 +387,57 @@ public final class RedisBenchmark extends Benchmark {
       loads.add(new RedisLoad(row, generator));
     }
 
-    private void prepareRival(RedisPart part, Subject rival)
+    private void prepareCompetitor(RedisPart part, Subject competitor)
         throws IOException, InterruptedException {
-      boolean waits = rival == Subject.VALKEY;
+      boolean waitAof = competitor == Subject.VALKEY;
       switch (part) {
         case SET ->
-            loads.add(new RedisLoad(RedisRow.SET, rival, commands.set(portOf(rival), waits)));
+            loads.add(
+                new RedisLoad(RedisRow.SET, competitor, commands.set(portOf(competitor), waitAof)));
         case HSET ->
-            loads.add(new RedisLoad(RedisRow.HSET, rival, commands.hset(portOf(rival), waits)));
+            loads.add(
+                new RedisLoad(
+                    RedisRow.HSET, competitor, commands.hset(portOf(competitor), waitAof)));
         case MULTI ->
-            loads.add(new RedisLoad(RedisRow.MULTI, rival, commands.multi(portOf(rival), waits)));
+            loads.add(
+                new RedisLoad(
+                    RedisRow.MULTI, competitor, commands.multi(portOf(competitor), waitAof)));
         case PIPELINE ->
             loads.add(
                 new RedisLoad(
-                    RedisRow.PIPELINE, rival, commands.pipelines(portOf(rival), true, waits)));
+                    RedisRow.PIPELINE,
+                    competitor,
+                    commands.pipelines(portOf(competitor), true, waitAof)));
         case ZADD ->
             loads.add(
                 new RedisLoad(
                     RedisRow.ZADD,
-                    rival,
-                    commands.collection(portOf(rival), CollectionType.ZSET, members, waits)));
-        case GET, GET_PIPELINE, GET_ALONE, GET_UNCACHED, GET_STALE -> prepareReads(part, rival);
+                    competitor,
+                    commands.collection(
+                        portOf(competitor), CollectionType.ZSET, members, waitAof)));
+        case GET, GET_PIPELINE, GET_ALONE, GET_UNCACHED, GET_STALE ->
+            prepareReads(part, competitor);
         case BULLMQ ->
             loads.add(
                 new RedisLoad(
-                    RedisRow.JOBS, rival, BullJobs.start(testbed, List.of(portOf(rival)), waits)));
+                    RedisRow.JOBS,
+                    competitor,
+                    BullMqLoad.start(testbed, List.of(portOf(competitor)), waitAof)));
         case STREAM -> {
-          if (rival == Subject.VALKEY) {
+          if (competitor == Subject.VALKEY) {
             loads.add(
                 new RedisLoad(
-                    RedisRow.STREAM, rival, StreamQueueLoad.prepare(portOf(rival), true, 0)));
+                    RedisRow.STREAM,
+                    competitor,
+                    StreamQueueLoad.prepare(portOf(competitor), true, 0)));
           }
         }
         default -> {} // The other parts are not compared with other systems.
       }
     }
 
-    private int portOf(Subject rival) throws IOException, InterruptedException {
-      return portOf(kindOf(rival), rival == Subject.VALKEY ? valkey : kvrocks);
+    private int portOf(Subject competitor) throws IOException, InterruptedException {
+      return portOf(kindOf(competitor), competitor == Subject.VALKEY ? valkey : kvrocks);
     }
 
     private static Kind kindOf(Subject subject) {
@@ -447,53 +467,53 @@ public final class RedisBenchmark extends Benchmark {
      */
     private List<Long> pids(Subject subject) {
       List<Long> pids = new ArrayList<>(subject == Subject.FLOTILLA ? cluster.pids() : List.of());
-      Deployment more = others.get(kindOf(subject));
+      Deployment extra = others.get(kindOf(subject));
       Deployment small = subject == Subject.FLOTILLA ? others.get(Kind.SMALL_BALANCER) : null;
-      Stream.of(more, small)
+      Stream.of(extra, small)
           .filter(Objects::nonNull)
           .forEach(servers -> pids.addAll(servers.pids()));
       return pids;
     }
 
-    private void blocked(RedisRow row) throws InterruptedException {
-      double seconds = IDLE_TIMES * timing.seconds;
+    private void measureBlocked(RedisRow row) throws InterruptedException {
+      double seconds = IDLE_DURATION_FACTOR * timing.seconds;
       boolean onStreams = row == RedisRow.BLOCKED_CONSUMERS;
       loads.attempt(
           RunLog.label(row),
           () ->
-              turns.repeat(
+              runner.runRounds(
                   timing.rounds,
                   round ->
                       store(
                           row,
                           round,
                           Subject.FLOTILLA,
-                          queues.blocked(cluster.pids(), seconds, onStreams))));
+                          queues.measureBlockedCpu(cluster.pids(), seconds, onStreams))));
     }
 
-    private void failovers() throws IOException, InterruptedException {
+    private void measureFailovers() throws IOException, InterruptedException {
       LostWrites flotilla = new LostWrites(testbed, cluster, port);
       for (RedisRow fault : List.of(RedisRow.KILL, RedisRow.STALL)) {
         loads.attempt(
             RunLog.label(fault),
-            () -> store(fault, 1, Subject.FLOTILLA, flotilla.ofFlotilla(fault)));
+            () -> store(fault, 1, Subject.FLOTILLA, flotilla.measureFlotilla(fault)));
       }
       for (RedisRow fault : List.of(RedisRow.KILL, RedisRow.STALL)) {
         if (installed.contains(VALKEY)) {
-          loads.attempt(RunLog.label(fault) + " on valkey", () -> failValkey(fault));
+          loads.attempt(RunLog.label(fault) + " on valkey", () -> measureValkeyFailover(fault));
         }
       }
     }
 
-    private void failValkey(RedisRow fault) throws IOException, InterruptedException {
+    private void measureValkeyFailover(RedisRow fault) throws IOException, InterruptedException {
       testbed.keepOnly(Set.of());
-      Reading reading = LostWrites.ofValkey(fault, testbed.start(Kind.VALKEY, valkey));
+      Reading reading = LostWrites.measureValkey(fault, testbed.start(Kind.VALKEY, valkey));
       store(fault, 1, Subject.VALKEY, reading);
     }
 
     private void store(RedisRow row, int round, Subject subject, Reading reading)
         throws IOException {
-      turns.add(row.experiment, round, subject, row.title, reading);
+      runner.add(row.experiment, round, subject, row.title, reading);
     }
   }
 }

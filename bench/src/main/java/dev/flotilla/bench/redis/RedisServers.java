@@ -26,7 +26,7 @@ import java.util.regex.Pattern;
  * address.
  */
 public final class RedisServers {
-  static final Duration LIMIT = Duration.ofMinutes(2);
+  static final Duration TIMEOUT = Duration.ofMinutes(2);
 
   private RedisServers() {}
 
@@ -58,10 +58,10 @@ public final class RedisServers {
       try (RespConnection connection = new RespConnection(primary)) {
         Await.until(
             "Valkey's replicas sync its writes",
-            LIMIT,
+            TIMEOUT,
             () -> {
-              connection.require("SET", "bench-first", "");
-              return connection.require("WAITAOF", "1", "2", "200").equals("1 2");
+              connection.callOrThrow("SET", "bench-first", "");
+              return connection.callOrThrow("WAITAOF", "1", "2", "200").equals("1 2");
             });
       }
       return new Servers("", addresses, pids);
@@ -94,7 +94,7 @@ public final class RedisServers {
       List<String> all = new ArrayList<>(List.of("--" + sync, "yes", "--log-dir", "stdout"));
       all.addAll(options);
       long pid = launch(processes, wrapper, program, port, all);
-      if (!ask(port, "CONFIG", "GET", sync).endsWith(" yes")) {
+      if (!call(port, "CONFIG", "GET", sync).endsWith(" yes")) {
         throw new IOException("Kvrocks does not sync its writes");
       }
       return new Servers("", addresses, List.of(pid));
@@ -136,7 +136,7 @@ public final class RedisServers {
   }
 
   /** An existing {@code flotilla up --processes} cluster, which the user starts and stops. */
-  record Running(Path data) implements Starter {
+  record ExistingCluster(Path data) implements Starter {
     @Override
     public String version(BenchEnvironment environment) {
       return "";
@@ -196,7 +196,7 @@ public final class RedisServers {
       throws IOException, InterruptedException {
     Await.until(
         name + " is ready",
-        LIMIT,
+        TIMEOUT,
         () -> {
           if (!process.isAlive()) {
             throw new IOException(name + " did not start");
@@ -209,15 +209,15 @@ public final class RedisServers {
     return SystemDrivers.address(address).getPort();
   }
 
-  static String ask(int port, String... command) throws IOException {
+  static String call(int port, String... command) throws IOException {
     try (RespConnection connection = new RespConnection(port)) {
-      return connection.require(command);
+      return connection.callOrThrow(command);
     }
   }
 
   /** Returns a field of the INFO reply, or an empty string if the field is missing. */
   static String info(int port, String section, String field) throws IOException {
-    return ask(port, "INFO", section)
+    return call(port, "INFO", section)
         .lines()
         .filter(line -> line.startsWith(field + ":"))
         .map(line -> line.substring(field.length() + 1))

@@ -18,42 +18,41 @@ import org.HdrHistogram.Histogram;
  * A queue workload on one Redis stream, in which each connection repeats XADD, XREADGROUP and XACK.
  * Throughput counts entries.
  *
- * @param waitsForDisks whether {@code WAITAOF 1 1 0} is sent together with each command
+ * @param waitAof whether {@code WAITAOF 1 1 0} is sent together with each command
  */
-record StreamQueueLoad(int port, String stream, boolean waitsForDisks)
-    implements RedisLoad.Generator {
+record StreamQueueLoad(int port, String stream, boolean waitAof) implements RedisLoad.Generator {
 
-  private static final String JOB = "0".repeat(QueueAging.ELEMENT_BYTES);
+  private static final String PAYLOAD = "0".repeat(QueueAging.ELEMENT_BYTES);
 
   /**
    * Creates the stream and its consumer group, and returns the load.
    *
    * @param pending the number of entries to deliver to a consumer that never acknowledges them
    */
-  static StreamQueueLoad prepare(int port, boolean waitsForDisks, int pending)
+  static StreamQueueLoad prepare(int port, boolean waitAof, int pending)
       throws IOException, InterruptedException {
     // The hash tag puts the streams of all sizes in the same Raft group.
     String stream = "{bench}stream-" + pending;
     try (BulkCommands bulk = new BulkCommands(port)) {
       bulk.call("DEL", stream);
       bulk.call("XGROUP", "CREATE", stream, "workers", "0", "MKSTREAM");
-      for (int left = pending; left > 0; left -= BulkCommands.ELEMENTS) {
-        int count = Math.min(left, BulkCommands.ELEMENTS);
-        bulk.pipeline(Collections.nCopies(count, add(stream)));
-        bulk.pipeline(List.of(take(stream, "absent", count)));
+      for (int left = pending; left > 0; left -= BulkCommands.ELEMENTS_PER_COMMAND) {
+        int count = Math.min(left, BulkCommands.ELEMENTS_PER_COMMAND);
+        bulk.pipeline(Collections.nCopies(count, xadd(stream)));
+        bulk.pipeline(List.of(xreadgroup(stream, "absent", count)));
       }
       if (!bulk.call("XPENDING", stream, "workers").startsWith(pending + " ")) {
         throw new IOException(stream + " does not have " + pending + " pending entries");
       }
     }
-    return new StreamQueueLoad(port, stream, waitsForDisks);
+    return new StreamQueueLoad(port, stream, waitAof);
   }
 
-  private static List<String> add(String stream) {
-    return List.of("XADD", stream, "*", "job", JOB);
+  private static List<String> xadd(String stream) {
+    return List.of("XADD", stream, "*", "job", PAYLOAD);
   }
 
-  private static List<String> take(String stream, String consumer, int count) {
+  private static List<String> xreadgroup(String stream, String consumer, int count) {
     return List.of(
         "XREADGROUP", "GROUP", "workers", consumer, "COUNT", "" + count, "STREAMS", stream, ">");
   }
@@ -65,7 +64,7 @@ record StreamQueueLoad(int port, String stream, boolean waitsForDisks)
     Histogram nanos = new ConcurrentHistogram(3);
     List<Callable<Histogram>> workers =
         IntStream.range(0, Scale.CLIENTS)
-            .<Callable<Histogram>>mapToObj(i -> () -> work("c" + i, fromNanos, toNanos, nanos))
+            .<Callable<Histogram>>mapToObj(i -> () -> runWorker("c" + i, fromNanos, toNanos, nanos))
             .toList();
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       for (Future<Histogram> worker : threads.invokeAll(workers)) {
@@ -83,13 +82,13 @@ record StreamQueueLoad(int port, String stream, boolean waitsForDisks)
         0);
   }
 
-  private Histogram work(String consumer, long fromNanos, long toNanos, Histogram nanos)
+  private Histogram runWorker(String consumer, long fromNanos, long toNanos, Histogram nanos)
       throws IOException {
     try (RespConnection connection = new RespConnection(port)) {
       for (long start = System.nanoTime(); start - toNanos < 0; start = System.nanoTime()) {
-        call(connection, add(stream));
+        call(connection, xadd(stream));
         // Every connection adds an entry before it reads one, so an entry is always available.
-        String id = call(connection, take(stream, consumer, 1)).split(" ", -1)[1];
+        String id = call(connection, xreadgroup(stream, consumer, 1)).split(" ", -1)[1];
         if (!call(connection, List.of("XACK", stream, "workers", id)).equals("1")) {
           throw new IOException("the entry " + id + " was not pending");
         }
@@ -104,11 +103,11 @@ record StreamQueueLoad(int port, String stream, boolean waitsForDisks)
 
   private String call(RespConnection connection, List<String> command) throws IOException {
     connection.sendAll(
-        waitsForDisks ? List.of(command, List.of("WAITAOF", "1", "1", "0")) : List.of(command));
-    String reply = connection.reply();
+        waitAof ? List.of(command, List.of("WAITAOF", "1", "1", "0")) : List.of(command));
+    String reply = connection.readReply();
     if (reply.isEmpty()
         || reply.startsWith("-")
-        || (waitsForDisks && !connection.reply().startsWith("1 "))) {
+        || (waitAof && !connection.readReply().startsWith("1 "))) {
       throw new IOException(command.getFirst() + " has failed: " + reply);
     }
     return reply;

@@ -1,21 +1,21 @@
 package dev.flotilla.bench.report;
 
-import static dev.flotilla.bench.report.GrowthTurn.BACKUP_BESIDE_EXPORT;
-import static dev.flotilla.bench.report.GrowthTurn.BACKUP_BESIDE_MOVE;
-import static dev.flotilla.bench.report.GrowthTurn.BEFORE_MOVE;
-import static dev.flotilla.bench.report.GrowthTurn.DURING_ARCHIVE;
-import static dev.flotilla.bench.report.GrowthTurn.DURING_BACKUP;
-import static dev.flotilla.bench.report.GrowthTurn.DURING_MOVE;
-import static dev.flotilla.bench.report.GrowthTurn.EXPORT;
-import static dev.flotilla.bench.report.GrowthTurn.IDLE;
-import static dev.flotilla.bench.report.GrowthTurn.IDLE_ETCD;
-import static dev.flotilla.bench.report.GrowthTurn.IDLE_MOVE;
-import static dev.flotilla.bench.report.GrowthTurn.LIGHT;
-import static dev.flotilla.bench.report.GrowthTurn.LIGHT_ETCD;
-import static dev.flotilla.bench.report.GrowthTurn.MANY_GROUPS;
-import static dev.flotilla.bench.report.GrowthTurn.ONE_GROUP;
-import static dev.flotilla.bench.report.GrowthTurn.WITHOUT_ARCHIVE;
-import static dev.flotilla.bench.report.GrowthTurn.WITHOUT_BACKUP;
+import static dev.flotilla.bench.report.GrowthTrial.BACKUP_BESIDE_EXPORT;
+import static dev.flotilla.bench.report.GrowthTrial.BACKUP_BESIDE_MOVE;
+import static dev.flotilla.bench.report.GrowthTrial.BEFORE_MOVE;
+import static dev.flotilla.bench.report.GrowthTrial.DURING_ARCHIVE;
+import static dev.flotilla.bench.report.GrowthTrial.DURING_BACKUP;
+import static dev.flotilla.bench.report.GrowthTrial.DURING_MOVE;
+import static dev.flotilla.bench.report.GrowthTrial.EXPORT;
+import static dev.flotilla.bench.report.GrowthTrial.IDLE;
+import static dev.flotilla.bench.report.GrowthTrial.IDLE_ETCD;
+import static dev.flotilla.bench.report.GrowthTrial.IDLE_MOVE;
+import static dev.flotilla.bench.report.GrowthTrial.LIGHT;
+import static dev.flotilla.bench.report.GrowthTrial.LIGHT_ETCD;
+import static dev.flotilla.bench.report.GrowthTrial.MANY_GROUPS;
+import static dev.flotilla.bench.report.GrowthTrial.ONE_GROUP;
+import static dev.flotilla.bench.report.GrowthTrial.WITHOUT_ARCHIVE;
+import static dev.flotilla.bench.report.GrowthTrial.WITHOUT_BACKUP;
 
 import java.math.BigDecimal;
 import java.util.List;
@@ -49,40 +49,47 @@ public final class GrowthPage {
    */
   public static String targets(StoredRun run) {
     GrowthPage page = new GrowthPage(run);
-    page.backgroundWork();
-    page.groups();
-    page.lightLoad();
-    page.start();
+    page.addBackgroundWorkRows();
+    page.addGroupRows();
+    page.addLightLoadRows();
+    page.addWarmUpRow();
     return page.text.toString();
   }
 
-  private void backgroundWork() {
-    ratio("writes during a move, against before it", DURING_MOVE, BEFORE_MOVE, RATE, atLeast(0.8));
-    ratio("their p99, against before it", DURING_MOVE, BEFORE_MOVE, P99, atMost(2));
+  private void addBackgroundWorkRows() {
+    addRatioRow(
+        "writes during a move, against before it", DURING_MOVE, BEFORE_MOVE, RATE, atLeast(0.8));
+    addRatioRow("their p99, against before it", DURING_MOVE, BEFORE_MOVE, P99, atMost(2));
     List<Sample> longMoves =
-        turns(DURING_MOVE).stream().filter(move -> move.detail(GrowthTurn.LEFT) > 0).toList();
-    row(
+        samples(DURING_MOVE).stream()
+            .filter(move -> move.detail(GrowthTrial.ACTUAL_SECONDS_LEFT) > 0)
+            .toList();
+    addRow(
         "the time that a move announces after ten seconds, against the time that is left",
         longMoves,
-        spread(longMoves, move -> move.detail(GrowthTurn.ANNOUNCED) / move.detail(GrowthTurn.LEFT)),
+        spread(
+            longMoves,
+            move ->
+                move.detail(GrowthTrial.ESTIMATED_SECONDS_LEFT)
+                    / move.detail(GrowthTrial.ACTUAL_SECONDS_LEFT)),
         new Target("0.5 to 2, always", all -> all.lowest() >= 0.5 && all.highest() <= 2));
-    ratio(
+    addRatioRow(
         "writes during a backup, against none", DURING_BACKUP, WITHOUT_BACKUP, RATE, atLeast(0.8));
-    ratio("their p99, against no backup", DURING_BACKUP, WITHOUT_BACKUP, P99, NONE);
-    ratio(
+    addRatioRow("their p99, against no backup", DURING_BACKUP, WITHOUT_BACKUP, P99, NONE);
+    addRatioRow(
         "writes while the log is archived, against no archive",
         DURING_ARCHIVE,
         WITHOUT_ARCHIVE,
         RATE,
         atLeast(0.9));
-    ratio("their p99, against no archive", DURING_ARCHIVE, WITHOUT_ARCHIVE, P99, NONE);
-    ratio(
+    addRatioRow("their p99, against no archive", DURING_ARCHIVE, WITHOUT_ARCHIVE, P99, NONE);
+    addRatioRow(
         "a move without load, bytes a second against a backup's",
         IDLE_MOVE,
         BACKUP_BESIDE_MOVE,
         RATE,
         atLeast(0.3));
-    ratio(
+    addRatioRow(
         "`export`, bytes a second against a backup's",
         EXPORT,
         BACKUP_BESIDE_EXPORT,
@@ -90,10 +97,10 @@ public final class GrowthPage {
         atLeast(0.4));
   }
 
-  private void groups() {
-    scaling(3, 2.7);
-    scaling(6, 5);
-    ratio(
+  private void addGroupRows() {
+    addScalingRow(3, 2.7);
+    addScalingRow(6, 5);
+    addRatioRow(
         "writes with 128 groups on three nodes, against one group",
         MANY_GROUPS,
         ONE_GROUP,
@@ -101,62 +108,66 @@ public final class GrowthPage {
         atLeast(0.6));
   }
 
-  private void scaling(int groups, double limit) {
-    List<Sample> many = scalingTurns(groups);
-    row(
+  private void addScalingRow(int groups, double limit) {
+    List<Sample> many = scalingSamples(groups);
+    addRow(
         "writes to " + groups + " groups on nodes of their own, against one",
         many,
-        Spread.ofRatios(many, scalingTurns(1), RATE),
+        Spread.ofRatios(many, scalingSamples(1), RATE),
         atLeast(limit));
   }
 
-  private void lightLoad() {
-    ratio(
+  private void addLightLoadRows() {
+    addRatioRow(
         "processor time of three idle nodes and a balancer, against three members of etcd",
         IDLE,
         IDLE_ETCD,
-        sample -> sample.detail(GrowthTurn.CORE),
+        sample -> sample.detail(GrowthTrial.CPU_PERCENT),
         atMost(2));
-    ratio(
+    addRatioRow(
         "bytes written for one small write at a low rate, against etcd's",
         LIGHT,
         LIGHT_ETCD,
         Sample::writtenBytes,
         atMost(2));
-    ratio(
+    addRatioRow(
         "the same by the device's counters",
         LIGHT,
         LIGHT_ETCD,
-        sample -> sample.detail(GrowthTurn.DEVICE_BYTES),
+        sample -> sample.detail(GrowthTrial.DEVICE_BYTES),
         atMost(2));
   }
 
-  private void start() {
-    List<Sample> starts = turns(GrowthTurn.NEW);
-    boolean gaveUp = starts.stream().anyMatch(start -> start.detail(GrowthTurn.GAVE_UP) > 0);
+  private void addWarmUpRow() {
+    List<Sample> starts = samples(GrowthTrial.NEW);
+    boolean gaveUp = starts.stream().anyMatch(start -> start.detail(GrowthTrial.GAVE_UP) > 0);
     Target target = atMost(30);
-    row(
+    addRow(
         "seconds of load until a new cluster has 0.9 of its full speed"
             + (gaveUp ? ", at least" : ""),
         starts,
-        spread(starts, start -> start.detail(GrowthTurn.TO_FULL_SPEED)),
+        spread(starts, start -> start.detail(GrowthTrial.SECONDS_TO_FULL_SPEED)),
         new Target(target.text, seconds -> !gaveUp && target.isMet.test(seconds)));
   }
 
-  private void ratio(
-      String what,
-      GrowthTurn ours,
-      GrowthTurn against,
-      ToDoubleFunction<Sample> figure,
+  private void addRatioRow(
+      String title,
+      GrowthTrial measured,
+      GrowthTrial baseline,
+      ToDoubleFunction<Sample> metric,
       Target target) {
-    row(what, turns(ours), Spread.ofRatios(turns(ours), turns(against), figure), target);
+    addRow(
+        title,
+        samples(measured),
+        Spread.ofRatios(samples(measured), samples(baseline), metric),
+        target);
   }
 
   /**
    * Adds a row. Any failed request counts as missing the target, because failures are cheap and
    * have no recorded latency, which would flatter the result.
    */
-  private void row(String what, List<Sample> turns, Optional<Spread> result, Target target) {
+  private void addRow(String title, List<Sample> samples, Optional<Spread> result, Target target) {
     if (result.isEmpty()) {
       return;
     }
@@ -168,39 +179,41 @@ public final class GrowthPage {
     String verdict;
     if (target.equals(NONE)) {
       verdict = "–";
-    } else if (turns.stream().anyMatch(turn -> turn.failures() > 0)) {
+    } else if (samples.stream().anyMatch(sample -> sample.failures() > 0)) {
       verdict = "missed: requests failed";
     } else {
       verdict = target.isMet.test(result.get()) ? "met" : "missed";
     }
-    text.row(what, result.get().text(), Integer.toString(turns.size()), target.text, verdict);
+    text.row(title, result.get().text(), Integer.toString(samples.size()), target.text, verdict);
   }
 
-  private static Optional<Spread> spread(List<Sample> turns, ToDoubleFunction<Sample> figure) {
-    return Spread.of(turns.stream().mapToDouble(figure));
+  private static Optional<Spread> spread(List<Sample> samples, ToDoubleFunction<Sample> metric) {
+    return Spread.of(samples.stream().mapToDouble(metric));
   }
 
-  private List<Sample> turns(GrowthTurn kind) {
-    return turns(kind.experiment, kind.subject, kind.title);
+  private List<Sample> samples(GrowthTrial kind) {
+    return samples(kind.experiment, kind.subject, kind.title);
   }
 
-  private List<Sample> scalingTurns(int groups) {
-    return turns(Experiment.SCALING, Subject.FLOTILLA, GrowthTurn.loadedGroups(groups));
+  private List<Sample> scalingSamples(int groups) {
+    return samples(Experiment.SCALING, Subject.FLOTILLA, GrowthTrial.scalingVariant(groups));
   }
 
-  private List<Sample> turns(Experiment experiment, Subject subject, String variant) {
-    return run.samples(experiment, subject).filter(turn -> turn.variant().equals(variant)).toList();
+  private List<Sample> samples(Experiment experiment, Subject subject, String variant) {
+    return run.samples(experiment, subject)
+        .filter(sample -> sample.variant().equals(variant))
+        .toList();
   }
 
   private static Target atLeast(double limit) {
-    return new Target("≥ " + plain(limit), result -> result.median() >= limit);
+    return new Target("≥ " + formatLimit(limit), result -> result.median() >= limit);
   }
 
   private static Target atMost(double limit) {
-    return new Target("≤ " + plain(limit), result -> result.median() <= limit);
+    return new Target("≤ " + formatLimit(limit), result -> result.median() <= limit);
   }
 
-  private static String plain(double limit) {
+  private static String formatLimit(double limit) {
     return BigDecimal.valueOf(limit).stripTrailingZeros().toPlainString();
   }
 }

@@ -30,7 +30,7 @@ public final class LargePage {
         setup.machine(),
         setup.replicas(),
         setup.valueBytes(),
-        setup.keys() / LargeResult.GROWTH,
+        setup.keys() / LargeResult.SIZE_FACTOR,
         setup.keys());
     text.table(
         1,
@@ -43,15 +43,16 @@ public final class LargePage {
     for (Phase phase : Phase.values()) {
       text.row(
           phase.label(),
-          pair(result, phase, "%,.1f", Step::seconds),
-          pair(result, phase, "%,.1f", Step::cpuSeconds),
-          pair(result, phase, "%,.0f", step -> step.writtenBytes() / MIB),
-          pair(result, phase, "%,.0f", step -> step.nodePeakBytes() / MIB),
-          pair(result, phase, "%,.0f", step -> step.balancerPeakBytes() / MIB));
+          formatBothSizes(result, phase, "%,.1f", Step::seconds),
+          formatBothSizes(result, phase, "%,.1f", Step::cpuSeconds),
+          formatBothSizes(result, phase, "%,.0f", step -> step.writtenBytes() / MIB),
+          formatBothSizes(result, phase, "%,.0f", step -> step.nodePeakBytes() / MIB),
+          formatBothSizes(result, phase, "%,.0f", step -> step.balancerPeakBytes() / MIB));
     }
     text.paragraph(
         "The load's write amplification, with the Raft log, is %s. %s",
-        pair(result, Phase.LOAD, "%.1f", step -> amplification(setup, step)), verdict(result));
+        formatBothSizes(result, Phase.LOAD, "%.1f", step -> amplification(setup, step)),
+        verdict(result));
     return text.toString();
   }
 
@@ -80,14 +81,14 @@ public final class LargePage {
             : "This run misses it: " + String.join("; ", violations) + ".");
   }
 
-  private static String pair(
-      LargeResult result, Phase phase, String format, ToDoubleFunction<Step> figure) {
-    return cell(result.atTenth(phase), format, figure)
+  private static String formatBothSizes(
+      LargeResult result, Phase phase, String format, ToDoubleFunction<Step> metric) {
+    return cell(result.atTenth(phase), format, metric)
         + " → "
-        + cell(result.atFullSize(phase), format, figure);
+        + cell(result.atFullSize(phase), format, metric);
   }
 
-  private static String cell(Optional<Step> step, String format, ToDoubleFunction<Step> figure) {
-    return step.map(found -> format(format, figure.applyAsDouble(found))).orElse("–");
+  private static String cell(Optional<Step> step, String format, ToDoubleFunction<Step> metric) {
+    return step.map(found -> format(format, metric.applyAsDouble(found))).orElse("–");
   }
 }

@@ -13,7 +13,7 @@ import java.util.Optional;
  */
 public record LargeResult(Setup setup, List<Step> steps, String failure) {
   /** The ratio of the second data size to the first. */
-  static final int GROWTH = 10;
+  static final int SIZE_FACTOR = 10;
 
   /**
    * The phases that run at each data size, in order. {@code COPY} replicates the data to a new
@@ -65,7 +65,7 @@ public record LargeResult(Setup setup, List<Step> steps, String failure) {
       long balancerPeakBytes) {}
 
   Optional<Step> atTenth(Phase phase) {
-    return find(phase, setup.keys / GROWTH);
+    return find(phase, setup.keys / SIZE_FACTOR);
   }
 
   /**
@@ -77,17 +77,17 @@ public record LargeResult(Setup setup, List<Step> steps, String failure) {
     if (phase != Phase.LOAD) {
       return step;
     }
-    return step.flatMap(rest ->
+    return step.flatMap(second ->
         atTenth(phase)
             .map(first ->
                 new Step(
                     phase,
-                    rest.keys,
-                    first.seconds + rest.seconds,
-                    first.cpuSeconds + rest.cpuSeconds,
-                    first.writtenBytes + rest.writtenBytes,
-                    rest.nodePeakBytes,
-                    rest.balancerPeakBytes)));
+                    second.keys,
+                    first.seconds + second.seconds,
+                    first.cpuSeconds + second.cpuSeconds,
+                    first.writtenBytes + second.writtenBytes,
+                    second.nodePeakBytes,
+                    second.balancerPeakBytes)));
   }
 
   private Optional<Step> find(Phase phase, int keys) {
@@ -100,9 +100,9 @@ public record LargeResult(Setup setup, List<Step> steps, String failure) {
    * less than elapsed time.
    */
   public List<String> violations() {
-    List<String> found = new ArrayList<>();
+    List<String> violations = new ArrayList<>();
     if (!failure.isEmpty()) {
-      found.add("the run ended early: " + failure);
+      violations.add("the run ended early: " + failure);
     }
     long peak =
         steps.stream()
@@ -110,20 +110,20 @@ public record LargeResult(Setup setup, List<Step> steps, String failure) {
             .max()
             .orElse(0);
     if (peak >= (long) setup.memoryMib << 20) {
-      found.add("a process had " + (peak >> 20) + " MiB resident");
+      violations.add("a process had " + (peak >> 20) + " MiB resident");
     }
     for (Phase phase : Phase.values()) {
       Optional<Step> tenth = atTenth(phase);
       Optional<Step> full = atFullSize(phase);
       if (tenth.isEmpty() || full.isEmpty()) {
         if (failure.isEmpty()) {
-          found.add("the phase " + phase.label() + " is missing");
+          violations.add("the phase " + phase.label() + " is missing");
         }
-      } else if (full.get().cpuSeconds > GROWTH * tenth.get().cpuSeconds) {
-        found.add(
+      } else if (full.get().cpuSeconds > SIZE_FACTOR * tenth.get().cpuSeconds) {
+        violations.add(
             "the processor time of the phase " + phase.label() + " grew faster than the keys");
       }
     }
-    return found;
+    return violations;
   }
 }

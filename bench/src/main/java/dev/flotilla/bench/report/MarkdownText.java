@@ -13,7 +13,7 @@ public final class MarkdownText {
 
   /** Adds a heading or a paragraph, and wraps it. */
   public void paragraph(String format, Object... arguments) {
-    separate();
+    addBlankLine();
     int lineStart = text.length();
     for (String word : format(format, arguments).strip().split("\\s+", -1)) {
       if (text.length() - lineStart + word.length() >= WIDTH) {
@@ -27,22 +27,22 @@ public final class MarkdownText {
   /**
    * Begins a table.
    *
-   * @param labels the number of leading text columns; the remaining columns are numeric and
+   * @param textColumns the number of leading text columns; the remaining columns are numeric and
    *     right-aligned
    */
-  public void table(int labels, String... heads) {
-    separate();
-    row(heads);
-    List<String> rules = new ArrayList<>(Collections.nCopies(labels, "---"));
-    rules.addAll(Collections.nCopies(heads.length - labels, "---:"));
-    row(rules.toArray(String[]::new));
+  public void table(int textColumns, String... headings) {
+    addBlankLine();
+    row(headings);
+    List<String> alignments = new ArrayList<>(Collections.nCopies(textColumns, "---"));
+    alignments.addAll(Collections.nCopies(headings.length - textColumns, "---:"));
+    row(alignments.toArray(String[]::new));
   }
 
   public void row(String... cells) {
     text.append("| ").append(String.join(" | ", cells)).append(" |\n");
   }
 
-  private void separate() {
+  private void addBlankLine() {
     text.append(text.isEmpty() ? "" : "\n");
   }
 
@@ -53,7 +53,7 @@ public final class MarkdownText {
   /**
    * Formats a number with at least about three significant digits: 0.72, 3.14, 31.4, 314, 31,416.
    */
-  public static String figure(double value) {
+  public static String formatNumber(double value) {
     return format(value < 9.995 ? "%.2f" : value < 99.95 ? "%.1f" : "%,.0f", value);
   }
 

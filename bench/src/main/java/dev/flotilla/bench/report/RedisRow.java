@@ -39,10 +39,10 @@ public enum RedisRow {
   STALL(Experiment.REDIS_FAILOVER, "the followers stall and the leader is killed");
 
   // The column headings of the additional metrics that are compared with performance targets.
-  public static final String AFTER_REPLY = "p50 from the push's reply, ms";
-  public static final String KEPT = "% of the pushed bytes kept";
-  public static final String WITH_WORKERS = "% of a core with them";
-  public static final String WITHOUT_WORKERS = "% of a core without";
+  public static final String P50_AFTER_PUSH_REPLY = "p50 from the push's reply, ms";
+  public static final String RETAINED_PERCENT = "% of the pushed bytes kept";
+  public static final String CPU_WITH_WORKERS = "% of a core with them";
+  public static final String CPU_WITHOUT_WORKERS = "% of a core without";
   public static final String ACKNOWLEDGED = "acknowledged";
   public static final String LOST = "lost";
 

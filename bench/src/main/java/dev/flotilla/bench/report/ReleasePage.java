@@ -1,6 +1,6 @@
 package dev.flotilla.bench.report;
 
-import static dev.flotilla.bench.report.MarkdownText.figure;
+import static dev.flotilla.bench.report.MarkdownText.formatNumber;
 
 import java.util.List;
 import java.util.Locale;
@@ -17,30 +17,31 @@ record ReleasePage(Map<ReleasePart, StoredRun> runs) {
   private static final String NO_RESULTS =
       "No results are stored. `bench/run release` measures them and writes them here.";
 
-  private record Headline(
-      String title, ReleasePart part, Experiment experiment, String variant, Subject rival) {
-    static Headline besideEtcd(String title, ReleasePart part, Experiment experiment) {
-      return new Headline(title, part, experiment, "", Subject.ETCD);
+  private record SummaryRow(
+      String title, ReleasePart part, Experiment experiment, String variant, Subject competitor) {
+    static SummaryRow versusEtcd(String title, ReleasePart part, Experiment experiment) {
+      return new SummaryRow(title, part, experiment, "", Subject.ETCD);
     }
 
-    static Headline besideValkey(String title, RedisRow row) {
-      return new Headline(title, ReleasePart.REDIS, row.experiment, row.title, Subject.VALKEY);
+    static SummaryRow versusValkey(String title, RedisRow row) {
+      return new SummaryRow(title, ReleasePart.REDIS, row.experiment, row.title, Subject.VALKEY);
     }
   }
 
-  private static final List<Headline> HEADLINES =
+  private static final List<SummaryRow> SUMMARY_ROWS =
       List.of(
-          Headline.besideEtcd("HTTP, writes", ReleasePart.CLIENTS, Experiment.HTTP_WRITES),
-          Headline.besideEtcd("HTTP, reads", ReleasePart.CLIENTS, Experiment.HTTP_READS),
-          Headline.besideValkey("Redis, SET", RedisRow.SET),
-          Headline.besideValkey("Redis, GET from the cache", RedisRow.GET),
-          Headline.besideValkey("Redis, GET beyond the cache", RedisRow.GET_UNCACHED),
-          Headline.besideValkey("Redis, GET that may be 100 ms old", RedisRow.GET_STALE),
-          Headline.besideValkey("Redis, a queue on a stream", RedisRow.STREAM),
-          Headline.besideValkey("Redis, BullMQ's jobs", RedisRow.JOBS),
-          Headline.besideEtcd("etcd's clients, put", ReleasePart.CLIENTS, Experiment.GRPC_PUTS),
-          Headline.besideEtcd("etcd's clients, range", ReleasePart.CLIENTS, Experiment.GRPC_RANGES),
-          Headline.besideEtcd(
+          SummaryRow.versusEtcd("HTTP, writes", ReleasePart.CLIENTS, Experiment.HTTP_WRITES),
+          SummaryRow.versusEtcd("HTTP, reads", ReleasePart.CLIENTS, Experiment.HTTP_READS),
+          SummaryRow.versusValkey("Redis, SET", RedisRow.SET),
+          SummaryRow.versusValkey("Redis, GET from the cache", RedisRow.GET),
+          SummaryRow.versusValkey("Redis, GET beyond the cache", RedisRow.GET_UNCACHED),
+          SummaryRow.versusValkey("Redis, GET that may be 100 ms old", RedisRow.GET_STALE),
+          SummaryRow.versusValkey("Redis, a queue on a stream", RedisRow.STREAM),
+          SummaryRow.versusValkey("Redis, BullMQ's jobs", RedisRow.JOBS),
+          SummaryRow.versusEtcd("etcd's clients, put", ReleasePart.CLIENTS, Experiment.GRPC_PUTS),
+          SummaryRow.versusEtcd(
+              "etcd's clients, range", ReleasePart.CLIENTS, Experiment.GRPC_RANGES),
+          SummaryRow.versusEtcd(
               "transactions, transfers", ReleasePart.TRANSACTIONS, Experiment.TXN_TRANSFERS));
 
   String page() {
@@ -50,11 +51,11 @@ record ReleasePage(Map<ReleasePart, StoredRun> runs) {
     MarkdownText text = new MarkdownText();
     text.paragraph(
         "`bench/run release` measured %s on %s. Servers and clients shared one machine with %s. Flotilla ran on %s, with `memory` at %s.",
-        ofAllParts(conditions -> "commit `" + conditions.commit() + "`"),
-        ofAllParts(StoredRun.Conditions::date),
-        ofAllParts(StoredRun.Conditions::machine),
-        ofAllParts(StoredRun.Conditions::java),
-        ofAllParts(StoredRun.Conditions::memory));
+        joinDistinct(conditions -> "commit `" + conditions.commit() + "`"),
+        joinDistinct(StoredRun.Conditions::date),
+        joinDistinct(StoredRun.Conditions::machine),
+        joinDistinct(StoredRun.Conditions::java),
+        joinDistinct(StoredRun.Conditions::memory));
     new TreeMap<>(runs).forEach((part, run) -> section(text, part, run));
     return text.toString();
   }
@@ -63,13 +64,13 @@ record ReleasePage(Map<ReleasePart, StoredRun> runs) {
     text.paragraph("## %s", part.heading);
     text.paragraph(
         "The command was `bench/run %s`, at `%s`.%s",
-        String.join(" ", part.arguments()), run.conditions().commit(), rivals(run));
+        String.join(" ", part.arguments()), run.conditions().commit(), competitorVersions(run));
     // A failover has no throughput, so it is reported in a sentence instead of a table.
-    TurnsPage.briefTables(text, run.with(Experiment.FAILOVER, List.of()));
+    SampleTables.briefTables(text, run.with(Experiment.FAILOVER, List.of()));
     failover(text, run);
   }
 
-  private static String rivals(StoredRun run) {
+  private static String competitorVersions(StoredRun run) {
     List<String> programs =
         run.conditions().versions().entrySet().stream()
             .map(program -> program.getKey() + " " + program.getValue())
@@ -83,10 +84,10 @@ record ReleasePage(Map<ReleasePart, StoredRun> runs) {
         .ifPresent(seconds ->
             text.paragraph(
                 "After `kill -9` of a leader, its group writes again after %s s (median of %d kills; %s to %s s).",
-                figure(seconds.median()),
+                formatNumber(seconds.median()),
                 run.samples(Experiment.FAILOVER, Subject.FLOTILLA).count(),
-                figure(seconds.lowest()),
-                figure(seconds.highest())));
+                formatNumber(seconds.lowest()),
+                formatNumber(seconds.highest())));
   }
 
   String readme() {
@@ -96,10 +97,10 @@ record ReleasePage(Map<ReleasePart, StoredRun> runs) {
     MarkdownText text = new MarkdownText();
     text.paragraph(
         "`bench/run release` measured %s, with warm servers that take turns on one machine with %s and 64 requests in flight. The ratio is Flotilla's median divided by the rival's. The brackets give the ratios of the worst and the best round.",
-        ofAllParts(conditions -> "commit `" + conditions.commit() + "`"),
-        ofAllParts(conditions -> conditions.machine().replaceAll(" \\(.*", "")));
+        joinDistinct(conditions -> "commit `" + conditions.commit() + "`"),
+        joinDistinct(conditions -> conditions.machine().replaceAll(" \\(.*", "")));
     text.table(2, "operations a second", "rival", "Flotilla", "the rival", "ratio");
-    HEADLINES.forEach(headline -> row(text, headline));
+    SUMMARY_ROWS.forEach(summary -> row(text, summary));
     scaling(text);
     failover(text, run(ReleasePart.CLIENTS));
     return text.toString();
@@ -109,24 +110,24 @@ record ReleasePage(Map<ReleasePart, StoredRun> runs) {
    * Joins the distinct values of a property across all parts, so that the text reveals if a part
    * was measured later or under different conditions.
    */
-  private String ofAllParts(Function<StoredRun.Conditions, String> fact) {
+  private String joinDistinct(Function<StoredRun.Conditions, String> property) {
     return runs.values().stream()
-        .map(run -> fact.apply(run.conditions()))
+        .map(run -> property.apply(run.conditions()))
         .distinct()
         .sorted()
         .collect(Collectors.joining(" and "));
   }
 
-  private void row(MarkdownText text, Headline headline) {
+  private void row(MarkdownText text, SummaryRow summary) {
     List<Sample> ours =
-        turns(headline.part, headline.experiment, Subject.FLOTILLA, headline.variant);
+        samples(summary.part, summary.experiment, Subject.FLOTILLA, summary.variant);
     List<Sample> theirs =
-        turns(headline.part, headline.experiment, headline.rival, headline.variant);
-    String name = headline.rival.title();
+        samples(summary.part, summary.experiment, summary.competitor, summary.variant);
+    String name = summary.competitor.title();
     String version =
-        run(headline.part).conditions().versions().getOrDefault(name.toLowerCase(Locale.ROOT), "");
+        run(summary.part).conditions().versions().getOrDefault(name.toLowerCase(Locale.ROOT), "");
     text.row(
-        headline.title,
+        summary.title,
         (name + " " + version).strip(),
         rate(ours),
         rate(theirs),
@@ -134,35 +135,39 @@ record ReleasePage(Map<ReleasePart, StoredRun> runs) {
   }
 
   private void scaling(MarkdownText text) {
-    if (!scalingTurns(1).isEmpty()) {
+    if (!scalingSamples(1).isEmpty()) {
       text.paragraph(
           "With each node held to the same share of a core, three groups write %s times as fast as one, and six %s times.",
-          ratio(scalingTurns(3), scalingTurns(1)), ratio(scalingTurns(6), scalingTurns(1)));
+          ratio(scalingSamples(3), scalingSamples(1)), ratio(scalingSamples(6), scalingSamples(1)));
     }
   }
 
-  private List<Sample> scalingTurns(int groups) {
-    return turns(
-        ReleasePart.SCALE, Experiment.SCALING, Subject.FLOTILLA, GrowthTurn.loadedGroups(groups));
+  private List<Sample> scalingSamples(int groups) {
+    return samples(
+        ReleasePart.SCALE,
+        Experiment.SCALING,
+        Subject.FLOTILLA,
+        GrowthTrial.scalingVariant(groups));
   }
 
-  private static String rate(List<Sample> turns) {
-    if (turns.isEmpty()) {
+  private static String rate(List<Sample> samples) {
+    if (samples.isEmpty()) {
       return "–";
     }
-    boolean failed = turns.stream().anyMatch(turn -> turn.failures() > 0);
-    return figure(Spread.of(turns, Sample::perSecond).median()) + (failed ? ", with failures" : "");
+    boolean failed = samples.stream().anyMatch(sample -> sample.failures() > 0);
+    return formatNumber(Spread.of(samples, Sample::perSecond).median())
+        + (failed ? ", with failures" : "");
   }
 
-  private static String ratio(List<Sample> turns, List<Sample> against) {
-    return Spread.ofMedians(turns, against, Sample::perSecond).map(Spread::text).orElse("–");
+  private static String ratio(List<Sample> samples, List<Sample> baseline) {
+    return Spread.ofMedians(samples, baseline, Sample::perSecond).map(Spread::text).orElse("–");
   }
 
-  private List<Sample> turns(
+  private List<Sample> samples(
       ReleasePart part, Experiment experiment, Subject subject, String variant) {
     return run(part)
         .samples(experiment, subject)
-        .filter(turn -> turn.variant().equals(variant))
+        .filter(sample -> sample.variant().equals(variant))
         .toList();
   }
 

@@ -31,12 +31,12 @@ public enum ReleasePart {
   /**
    * The directory, under {@code bench/target/results}, to which the benchmark writes its results.
    */
-  public final String folder;
+  public final String directory;
 
-  ReleasePart(String heading, String arguments, String folder) {
+  ReleasePart(String heading, String arguments, String directory) {
     this.heading = heading;
     this.arguments = arguments;
-    this.folder = folder;
+    this.directory = directory;
   }
 
   /**

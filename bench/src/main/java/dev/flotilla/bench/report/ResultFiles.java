@@ -25,7 +25,7 @@ public record ResultFiles(Path root) {
   private static final String README = "README.md";
   private static final String PAGE = "docs/internals/benchmarks.md";
 
-  private static final String FOLDER = "docs/internals/benchmarks";
+  private static final String RESULTS_DIRECTORY = "docs/internals/benchmarks";
 
   private static final JsonMapper JSON =
       JsonMapper.builder().enable(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS).build();
@@ -34,7 +34,7 @@ public record ResultFiles(Path root) {
    * Copies the pages to another root, so that a test run does not modify the real documentation.
    */
   public ResultFiles copyTo(Path other) throws IOException {
-    Files.createDirectories(other.resolve(FOLDER));
+    Files.createDirectories(other.resolve(RESULTS_DIRECTORY));
     for (String page : List.of(README, PAGE)) {
       Files.copy(root.resolve(page), other.resolve(page), StandardCopyOption.REPLACE_EXISTING);
     }
@@ -63,7 +63,7 @@ public record ResultFiles(Path root) {
   public static void store(StoredRun run, Path file) throws IOException {
     StringBuilder lines = new StringBuilder(JSON.writeValueAsString(run.conditions())).append('\n');
     run.samples().forEach(sample -> lines.append(JSON.writeValueAsString(sample)).append('\n'));
-    replace(file, lines.toString());
+    writeAtomically(file, lines.toString());
   }
 
   public void store(ReleasePart part, StoredRun run) throws IOException {
@@ -76,19 +76,21 @@ public record ResultFiles(Path root) {
 
   /** Regenerates all pages from the stored results. */
   public void render() throws IOException {
-    for (Map.Entry<Path, String> page : rendered().entrySet()) {
-      replace(page.getKey(), page.getValue());
+    for (Map.Entry<Path, String> page : renderedPages().entrySet()) {
+      writeAtomically(page.getKey(), page.getValue());
     }
   }
 
   /** Returns the expected content of each page. */
-  Map<Path, String> rendered() throws IOException {
+  Map<Path, String> renderedPages() throws IOException {
 
     ReleasePage release = new ReleasePage(readRelease());
-    return Map.ofEntries(filled(PAGE, release.page()), filled(README, release.readme()));
+    return Map.ofEntries(
+        withGeneratedSection(PAGE, release.page()), withGeneratedSection(README, release.readme()));
   }
 
-  private Map.Entry<Path, String> filled(String name, String generated) throws IOException {
+  private Map.Entry<Path, String> withGeneratedSection(String name, String generated)
+      throws IOException {
     Path page = root.resolve(name);
     String text = Files.readString(page);
     int begin = text.indexOf(BEGIN);
@@ -111,7 +113,7 @@ public record ResultFiles(Path root) {
   }
 
   private Path fileOf(ReleasePart part) {
-    return root.resolve(FOLDER).resolve("release-" + part + ".jsonl");
+    return root.resolve(RESULTS_DIRECTORY).resolve("release-" + part + ".jsonl");
   }
 
   private static <T> T parse(Path file, String json, Class<T> type) throws IOException {
@@ -123,7 +125,7 @@ public record ResultFiles(Path root) {
   }
 
   /** Replaces a file's content atomically. */
-  private static void replace(Path file, String text) throws IOException {
+  private static void writeAtomically(Path file, String text) throws IOException {
     Path next = Files.writeString(file.resolveSibling(file.getFileName() + ".next"), text);
     Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
   }

@@ -42,7 +42,7 @@ public record Sample(
   }
 
   /** Returns the label of this sample's row in a report. */
-  public String entrant() {
+  public String rowLabel() {
     return subject.title() + (variant.isEmpty() ? "" : ", " + variant);
   }
 

@@ -21,8 +21,8 @@ public record Spread(double median, double lowest, double highest) {
   }
 
   /** Returns the spread of a metric over a non-empty list of samples. */
-  public static Spread of(List<Sample> turns, ToDoubleFunction<Sample> figure) {
-    return of(turns.stream().mapToDouble(figure)).orElseThrow();
+  public static Spread of(List<Sample> samples, ToDoubleFunction<Sample> metric) {
+    return of(samples.stream().mapToDouble(metric)).orElseThrow();
   }
 
   /**
@@ -31,16 +31,18 @@ public record Spread(double median, double lowest, double highest) {
    * the nearest round that has a valid sample.
    */
   public static Optional<Spread> ofRatios(
-      List<Sample> turns, List<Sample> against, ToDoubleFunction<Sample> figure) {
+      List<Sample> samples, List<Sample> baseline, ToDoubleFunction<Sample> metric) {
     return of(
-        turns.stream()
-            .flatMapToDouble(ours ->
-                against.stream()
-                    .filter(theirs -> figure.applyAsDouble(theirs) > 0)
-                    .min(Comparator.comparingInt(theirs -> Math.abs(theirs.round() - ours.round())))
+        samples.stream()
+            .flatMapToDouble(sample ->
+                baseline.stream()
+                    .filter(reference -> metric.applyAsDouble(reference) > 0)
+                    .min(
+                        Comparator.comparingInt(
+                            reference -> Math.abs(reference.round() - sample.round())))
                     .stream()
-                    .mapToDouble(
-                        theirs -> figure.applyAsDouble(ours) / figure.applyAsDouble(theirs))));
+                    .mapToDouble(reference ->
+                        metric.applyAsDouble(sample) / metric.applyAsDouble(reference))));
   }
 
   /**
@@ -48,11 +50,11 @@ public record Spread(double median, double lowest, double highest) {
    * middle value, so that it agrees with the medians shown in a report.
    */
   static Optional<Spread> ofMedians(
-      List<Sample> turns, List<Sample> against, ToDoubleFunction<Sample> figure) {
-    return ofRatios(turns, against, figure)
+      List<Sample> samples, List<Sample> baseline, ToDoubleFunction<Sample> metric) {
+    return ofRatios(samples, baseline, metric)
         .map(rounds ->
             new Spread(
-                of(turns, figure).median / of(against, figure).median,
+                of(samples, metric).median / of(baseline, metric).median,
                 rounds.lowest,
                 rounds.highest));
   }
@@ -60,6 +62,8 @@ public record Spread(double median, double lowest, double highest) {
   String text() {
     return "%s (%s–%s)"
         .formatted(
-            MarkdownText.figure(median), MarkdownText.figure(lowest), MarkdownText.figure(highest));
+            MarkdownText.formatNumber(median),
+            MarkdownText.formatNumber(lowest),
+            MarkdownText.formatNumber(highest));
   }
 }

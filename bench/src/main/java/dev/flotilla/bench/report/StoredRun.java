@@ -55,23 +55,23 @@ public record StoredRun(Conditions conditions, List<Sample> samples) {
         .filter(sample -> !sample.wasDisturbed());
   }
 
-  Optional<Spread> spread(Experiment experiment, Subject subject, ToDoubleFunction<Sample> figure) {
-    return Spread.of(samples(experiment, subject).mapToDouble(figure));
+  Optional<Spread> spread(Experiment experiment, Subject subject, ToDoubleFunction<Sample> metric) {
+    return Spread.of(samples(experiment, subject).mapToDouble(metric));
   }
 
   Optional<Spread> ratio(
-      Experiment experiment, Subject subject, Subject against, ToDoubleFunction<Sample> figure) {
+      Experiment experiment, Subject subject, Subject baseline, ToDoubleFunction<Sample> metric) {
     return Spread.ofRatios(
-        samples(experiment, subject).toList(), samples(experiment, against).toList(), figure);
+        samples(experiment, subject).toList(), samples(experiment, baseline).toList(), metric);
   }
 
   /**
    * Returns an experiment's undisturbed samples, grouped by row label in the order of the first
    * round.
    */
-  Map<String, List<Sample>> byEntrant(Experiment experiment) {
+  Map<String, List<Sample>> byRowLabel(Experiment experiment) {
     return samples.stream()
         .filter(sample -> sample.experiment() == experiment && !sample.wasDisturbed())
-        .collect(Collectors.groupingBy(Sample::entrant, LinkedHashMap::new, Collectors.toList()));
+        .collect(Collectors.groupingBy(Sample::rowLabel, LinkedHashMap::new, Collectors.toList()));
   }
 }

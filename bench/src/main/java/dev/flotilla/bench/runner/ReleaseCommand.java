@@ -28,7 +28,7 @@ import picocli.CommandLine.Spec;
 final class ReleaseCommand implements Callable<Integer> {
   /** Runs {@code bench/run}. */
   interface Runner {
-    int exitCodeOf(List<String> arguments) throws IOException, InterruptedException;
+    int run(List<String> arguments) throws IOException, InterruptedException;
   }
 
   private final Path root;
@@ -63,7 +63,7 @@ final class ReleaseCommand implements Callable<Integer> {
    * Returns a runner that invokes the {@code bench/run} script separately for each benchmark, so
    * that the script builds what that benchmark needs and cleans up its processes.
    */
-  static Runner script(Path root) {
+  static Runner scriptRunner(Path root) {
     return arguments -> {
       ProcessBuilder command = new ProcessBuilder(root.resolve("bench/run").toString()).inheritIO();
       command.command().addAll(arguments);
@@ -79,24 +79,24 @@ final class ReleaseCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    ResultFiles manual = new ResultFiles(root);
+    ResultFiles docs = new ResultFiles(root);
     if (render) {
-      manual.render();
+      docs.render();
       return ExitCode.OK;
     }
     List<String> failed = new ArrayList<>();
     for (ReleasePart part : only.isEmpty() ? List.of(ReleasePart.values()) : only) {
       if (only.isEmpty() && !part.isDefault()) {
-        manual.delete(part); // The stored results would be from an earlier commit.
-        manual.render();
+        docs.delete(part); // The stored results would be from an earlier commit.
+        docs.render();
         continue;
       }
       Path results =
-          root.resolve("bench/target/results").resolve(part.folder).resolve("results.jsonl");
+          root.resolve("bench/target/results").resolve(part.directory).resolve("results.jsonl");
       Files.deleteIfExists(results);
-      if (runner.exitCodeOf(part.arguments()) == ExitCode.OK) {
-        manual.store(part, ResultFiles.read(results));
-        manual.render();
+      if (runner.run(part.arguments()) == ExitCode.OK) {
+        docs.store(part, ResultFiles.read(results));
+        docs.render();
       } else {
         failed.add(part.toString());
       }

@@ -8,9 +8,9 @@ import dev.flotilla.bench.moves.MovesBenchmark;
 import dev.flotilla.bench.redis.MigrationBenchmark;
 import dev.flotilla.bench.redis.RedisBenchmark;
 import dev.flotilla.bench.scenarios.BackupBenchmark;
+import dev.flotilla.bench.scenarios.MonitoringBenchmark;
 import dev.flotilla.bench.scenarios.ScaleBenchmark;
 import dev.flotilla.bench.scenarios.TransferBenchmark;
-import dev.flotilla.bench.scenarios.WatchingBenchmark;
 import dev.flotilla.bench.targets.TargetsBenchmark;
 import dev.flotilla.bench.testbed.BenchWorkspace;
 import dev.flotilla.bench.transactions.TransactionsBenchmark;
@@ -43,7 +43,7 @@ public final class RunnerMain {
   static CommandLine commandLine(BenchWorkspace workspace) {
     return new CommandLine(new TargetsBenchmark(workspace))
         .addSubcommand(
-            new ReleaseCommand(workspace.root(), ReleaseCommand.script(workspace.root())))
+            new ReleaseCommand(workspace.root(), ReleaseCommand.scriptRunner(workspace.root())))
         .addSubcommand(new LargeBenchmark(workspace))
         .addSubcommand(new BeyondBenchmark(workspace))
         .addSubcommand(new CompareBenchmark(workspace))
@@ -51,7 +51,7 @@ public final class RunnerMain {
         .addSubcommand(new GrowthBenchmark(workspace))
         .addSubcommand(new ScaleBenchmark(workspace))
         .addSubcommand(new TransferBenchmark(workspace))
-        .addSubcommand(new WatchingBenchmark(workspace))
+        .addSubcommand(new MonitoringBenchmark(workspace))
         .addSubcommand(new BackupBenchmark(workspace))
         .addSubcommand(new TransactionsBenchmark(workspace))
         .addSubcommand(new RedisBenchmark(workspace))

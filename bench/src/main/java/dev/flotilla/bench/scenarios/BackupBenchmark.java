@@ -68,8 +68,9 @@ public final class BackupBenchmark extends Benchmark {
   }
 
   @Override
-  protected Scale plan() {
-    require(keys >= BackupRun.CHANGED_STEP, "--keys: at least " + BackupRun.CHANGED_STEP);
+  protected Scale validateOptions() {
+    require(
+        keys >= BackupRun.CHANGED_KEY_STRIDE, "--keys: at least " + BackupRun.CHANGED_KEY_STRIDE);
     require(
         valueBytes >= 1 && groups >= 1 && clients >= 1,
         "--value-bytes, --groups and --clients: at least 1");
@@ -80,12 +81,12 @@ public final class BackupBenchmark extends Benchmark {
   protected int measure(Builds builds) throws IOException, InterruptedException {
     return run(
         builds,
-        (testbed, turns) -> {
-          Processes commands = testbed.processes("commands");
+        (testbed, runner) -> {
+          Processes commands = testbed.newProcesses("commands");
           Path backups =
               new BackupRun(
                       testbed,
-                      turns,
+                      runner,
                       commands,
                       timing,
                       keys,
@@ -105,66 +106,78 @@ public final class BackupBenchmark extends Benchmark {
   }
 
   @Override
-  protected String remarks(StoredRun run) {
-    Map<String, List<Sample>> turns =
+  protected String reportAppendix(StoredRun run) {
+    Map<String, List<Sample>> byVariant =
         run.samples().stream().collect(Collectors.groupingBy(Sample::variant));
-    if (!turns.containsKey(BackupRun.RESTORE)) {
+    if (!byVariant.containsKey(BackupRun.RESTORE)) {
       return ""; // The run ended early.
     }
-    Function<String, List<Sample>> all = variant -> turns.getOrDefault(variant, List.of());
-    Sample first = all.apply(BackupRun.FIRST).getFirst();
-    Sample second = all.apply(BackupRun.SECOND).getFirst();
-    Sample restore = all.apply(BackupRun.RESTORE).getFirst();
-    double up = all.apply(BackupRun.UP).getFirst().seconds();
-    double imported = all.apply(BackupRun.IMPORT).getFirst().seconds();
-    double exported = all.apply(BackupRun.EXPORT).getFirst().seconds();
-    List<Sample> with = all.apply(BackupRun.WITH);
-    List<Sample> without = all.apply(BackupRun.WITHOUT);
+    Function<String, List<Sample>> samplesOf =
+        variant -> byVariant.getOrDefault(variant, List.of());
+    Sample first = samplesOf.apply(BackupRun.FIRST_BACKUP).getFirst();
+    Sample second = samplesOf.apply(BackupRun.SECOND_BACKUP).getFirst();
+    Sample restore = samplesOf.apply(BackupRun.RESTORE).getFirst();
+    double startSeconds = samplesOf.apply(BackupRun.EMPTY_START).getFirst().seconds();
+    double importSeconds = samplesOf.apply(BackupRun.IMPORT).getFirst().seconds();
+    double exportSeconds = samplesOf.apply(BackupRun.EXPORT).getFirst().seconds();
+    List<Sample> withArchiving = samplesOf.apply(BackupRun.WITH_ARCHIVING);
+    List<Sample> withoutArchiving = samplesOf.apply(BackupRun.WITHOUT_ARCHIVING);
 
     MarkdownText text = new MarkdownText();
     text.table(1, "what", "result", "target", "verdict");
-    atLeast(text, "export / backup, in time", exported / first.seconds(), 5);
-    atLeast(text, "(up + import) / up --restore, in time", (up + imported) / restore.seconds(), 5);
-    if (restore.seconds() > up) {
+    atLeast(text, "export / backup, in time", exportSeconds / first.seconds(), 5);
+    atLeast(
+        text,
+        "(up + import) / up --restore, in time",
+        (startSeconds + importSeconds) / restore.seconds(),
+        5);
+    if (restore.seconds() > startSeconds) {
       atLeast(
-          text, "import / (up --restore - up), in time", imported / (restore.seconds() - up), 5);
+          text,
+          "import / (up --restore - up), in time",
+          importSeconds / (restore.seconds() - startSeconds),
+          5);
     }
     atMost(text, "peak memory of backup create, MiB", first.detail(BackupRun.PEAK), MAX_MEMORY_MIB);
-    atMost(text, "peak memory of backup run, MiB", highest(with, BackupRun.PEAK), MAX_MEMORY_MIB);
+    atMost(
+        text,
+        "peak memory of backup run, MiB",
+        highest(withArchiving, BackupRun.PEAK),
+        MAX_MEMORY_MIB);
     atMost(text, "peak memory of restore, MiB", restore.detail(BackupRun.PEAK), MAX_MEMORY_MIB);
     atMost(
         text,
         "second backup / first, in bytes sent",
         second.detail(BackupRun.SENT) / first.detail(BackupRun.SENT),
         0.2);
-    Spread.ofRatios(with, without, Sample::perSecond)
+    Spread.ofRatios(withArchiving, withoutArchiving, Sample::perSecond)
         .ifPresent(ratio ->
             atLeast(
                 text, "writes a second with backup run / without, median", ratio.median(), 0.9));
-    Spread.ofRatios(with, without, Sample::p99Millis)
+    Spread.ofRatios(withArchiving, withoutArchiving, Sample::p99Millis)
         .ifPresent(
             ratio -> atMost(text, "p99 with backup run / without, median", ratio.median(), 1.5));
-    atMost(text, "greatest lag of the archive, s", highest(with, BackupRun.LAG), 10);
+    atMost(text, "greatest lag of the archive, s", highest(withArchiving, BackupRun.LAG), 10);
     return text.toString();
   }
 
-  private static double highest(List<Sample> turns, String detail) {
-    return Spread.of(turns, sample -> sample.detail(detail)).highest();
+  private static double highest(List<Sample> samples, String detail) {
+    return Spread.of(samples, sample -> sample.detail(detail)).highest();
   }
 
-  private static void atLeast(MarkdownText text, String what, double result, double limit) {
+  private static void atLeast(MarkdownText text, String title, double result, double limit) {
     text.row(
-        what,
-        MarkdownText.figure(result),
-        "≥ " + MarkdownText.figure(limit),
+        title,
+        MarkdownText.formatNumber(result),
+        "≥ " + MarkdownText.formatNumber(limit),
         result >= limit ? "met" : "missed");
   }
 
-  private static void atMost(MarkdownText text, String what, double result, double limit) {
+  private static void atMost(MarkdownText text, String title, double result, double limit) {
     text.row(
-        what,
-        MarkdownText.figure(result),
-        "≤ " + MarkdownText.figure(limit),
+        title,
+        MarkdownText.formatNumber(result),
+        "≤ " + MarkdownText.formatNumber(limit),
         result <= limit ? "met" : "missed");
   }
 }

@@ -2,9 +2,9 @@ package dev.flotilla.bench.scenarios;
 
 import dev.flotilla.bench.bulk.BulkKeys;
 import dev.flotilla.bench.client.FlotillaDrivers;
+import dev.flotilla.bench.client.LoadClient;
+import dev.flotilla.bench.client.LocalLoadClient.LoadCase;
 import dev.flotilla.bench.client.Reading;
-import dev.flotilla.bench.client.Trial.Cell;
-import dev.flotilla.bench.client.TurnClient;
 import dev.flotilla.bench.load.Mix;
 import dev.flotilla.bench.report.Experiment;
 import dev.flotilla.bench.report.Subject;
@@ -15,8 +15,8 @@ import dev.flotilla.bench.testbed.Deployment;
 import dev.flotilla.bench.testbed.Testbed;
 import dev.flotilla.bench.testbed.Testbed.Kind;
 import dev.flotilla.bench.testbed.Timing;
-import dev.flotilla.bench.testbed.Turns;
-import dev.flotilla.bench.testbed.Turns.Entrant;
+import dev.flotilla.bench.testbed.TrialRunner;
+import dev.flotilla.bench.testbed.TrialRunner.Candidate;
 import java.io.File;
 import java.io.IOException;
 import java.io.Writer;
@@ -46,7 +46,7 @@ import tools.jackson.databind.json.JsonMapper;
  */
 record BackupRun(
     Testbed testbed,
-    Turns turns,
+    TrialRunner turns,
     Processes commands,
     Timing timing,
     int keys,
@@ -54,17 +54,17 @@ record BackupRun(
     int groups,
     int clients) {
   /** One in this many keys is changed between the two backups. */
-  static final int CHANGED_STEP = 100;
+  static final int CHANGED_KEY_STRIDE = 100;
 
   // The variant labels of the samples.
-  static final String UP = "up";
+  static final String EMPTY_START = "up";
   static final String IMPORT = "import";
   static final String EXPORT = "export";
-  static final String FIRST = "backup create";
-  static final String SECOND = "backup create after 1 % changed";
+  static final String FIRST_BACKUP = "backup create";
+  static final String SECOND_BACKUP = "backup create after 1 % changed";
   static final String RESTORE = "up --restore";
-  static final String WITHOUT = "without backup run";
-  static final String WITH = "with backup run";
+  static final String WITHOUT_ARCHIVING = "without backup run";
+  static final String WITH_ARCHIVING = "with backup run";
 
   // The column headings of the samples' additional metrics.
   static final String PEAK = "command's peak memory, MiB";
@@ -76,7 +76,7 @@ record BackupRun(
   private static final double LEAD_IN_SECONDS = 3;
   private static final Duration FAST_PERIOD = Duration.ofMillis(50);
   private static final Duration SLOW_PERIOD = Duration.ofMillis(250);
-  private static final Duration COMMAND_LIMIT = Duration.ofHours(2);
+  private static final Duration COMMAND_TIMEOUT = Duration.ofHours(2);
 
   /**
    * Matches the name of an archived log segment, which ends with the timestamp of the segment's
@@ -86,15 +86,15 @@ record BackupRun(
 
   /** Runs the benchmark and returns the directory with the two backups. */
   Path run() throws IOException, InterruptedException {
-    Path all = linesForImport("all.jsonl", 1, 0);
-    Path changed = linesForImport("changed.jsonl", CHANGED_STEP, keys);
+    Path all = writeImportFile("all.jsonl", 1, 0);
+    Path changed = writeImportFile("changed.jsonl", CHANGED_KEY_STRIDE, keys);
     Path backups = file("backups");
-    Deployment cluster = start(Experiment.EMPTY_START, UP, 1, "--groups=" + groups);
-    copy(cluster, IMPORT, _ -> importLines(cluster, all));
-    copy(cluster, EXPORT, _ -> command(cluster, all, "export"));
-    copy(cluster, FIRST, _ -> backUp(cluster, backups));
+    Deployment cluster = start(Experiment.EMPTY_START, EMPTY_START, 1, "--groups=" + groups);
+    measureCommand(cluster, IMPORT, _ -> importLines(cluster, all));
+    measureCommand(cluster, EXPORT, _ -> command(cluster, all, "export"));
+    measureCommand(cluster, FIRST_BACKUP, _ -> backUp(cluster, backups));
     importLines(cluster, changed);
-    copy(cluster, SECOND, _ -> backUp(cluster, backups));
+    measureCommand(cluster, SECOND_BACKUP, _ -> backUp(cluster, backups));
     compareWrites(cluster);
     testbed.keepOnly(Set.of());
 
@@ -102,7 +102,7 @@ record BackupRun(
         start(Experiment.COPIES, RESTORE, keys, "--groups=" + groups, "--restore=" + backups);
     int last = keys - 1;
     command(restored, file("output"), "get", key(last));
-    String expected = values.value(last % CHANGED_STEP == 0 ? last + keys : last);
+    String expected = values.value(last % CHANGED_KEY_STRIDE == 0 ? last + keys : last);
     if (!Files.readString(file("output")).strip().equals(expected)) {
       throw new IOException("the restored cluster has another " + key(last));
     }
@@ -123,7 +123,7 @@ record BackupRun(
    *
    * @param shift the offset that is added to a key's number to generate its value
    */
-  private Path linesForImport(String name, int step, int shift) throws IOException {
+  private Path writeImportFile(String name, int step, int shift) throws IOException {
     try (Writer lines = Files.newBufferedWriter(file(name))) {
       for (int number = 0; number < keys; number += step) {
         lines.write(values.importLine(key(number), number + shift));
@@ -140,16 +140,16 @@ record BackupRun(
     Reading.Generator up =
         _ -> {
           long startNanos = System.nanoTime();
-          try (Gauge peak = new Gauge(SLOW_PERIOD, BackupRun::peakOfRestore)) {
-            testbed.up(options);
+          try (PeakGauge peak = new PeakGauge(SLOW_PERIOD, BackupRun::restorePeakBytes)) {
+            testbed.startFlotilla(options);
             return timed(operations, startNanos, peak);
           }
         };
-    turns.single(experiment, new Entrant(Subject.FLOTILLA, variant, List.of(), up));
+    turns.measureOneOff(experiment, new Candidate(Subject.FLOTILLA, variant, List.of(), up));
     return testbed.get(Kind.SERVERS);
   }
 
-  private static long peakOfRestore() {
+  private static long restorePeakBytes() {
     return ProcessHandle.current()
         .descendants()
         .filter(process -> process.info().commandLine().orElse("").contains("Main restore "))
@@ -162,17 +162,24 @@ record BackupRun(
     return command(cluster, file("output"), "import", "--partial", file.toString());
   }
 
-  private void copy(Deployment cluster, String variant, Reading.Generator command)
+  private void measureCommand(Deployment cluster, String variant, Reading.Generator command)
       throws IOException, InterruptedException {
-    turns.single(Experiment.COPIES, new Entrant(variant, cluster, command));
+    turns.measureOneOff(Experiment.COPIES, new Candidate(variant, cluster, command));
   }
 
-  private Reading backUp(Deployment cluster, Path target) throws IOException, InterruptedException {
+  private Reading backUp(Deployment cluster, Path backupDirectory)
+      throws IOException, InterruptedException {
     Reading reading =
-        command(cluster, file("output"), "backup", "create", target.toString(), "--output=json");
+        command(
+            cluster,
+            file("output"),
+            "backup",
+            "create",
+            backupDirectory.toString(),
+            "--output=json");
     JsonNode sent =
         JsonMapper.shared().readTree(Files.readString(file("output"))).findPath("sentBytes");
-    return reading.with(SENT, sent.asLong() / MIB);
+    return reading.withDetail(SENT, sent.asLong() / MIB);
   }
 
   /**
@@ -182,70 +189,75 @@ record BackupRun(
   private Reading command(Deployment cluster, Path output, String... arguments)
       throws IOException, InterruptedException {
     long startNanos = System.nanoTime();
-    Process process = commands.startInto(output, arguments[0], testbed.command(cluster, arguments));
-    try (Gauge peak = new Gauge(FAST_PERIOD, () -> ProcessUsage.of(process.pid()).peakBytes())) {
-      if (!process.waitFor(COMMAND_LIMIT) || process.exitValue() != 0) {
+    Process process =
+        commands.startWithOutputFile(output, arguments[0], testbed.command(cluster, arguments));
+    try (PeakGauge peak =
+        new PeakGauge(FAST_PERIOD, () -> ProcessUsage.of(process.pid()).peakBytes())) {
+      if (!process.waitFor(COMMAND_TIMEOUT) || process.exitValue() != 0) {
         throw new IOException("flotilla " + String.join(" ", arguments) + " has failed");
       }
       return timed(keys, startNanos, peak);
     }
   }
 
-  private static Reading timed(int operations, long startNanos, Gauge peakBytes) {
+  private static Reading timed(int operations, long startNanos, PeakGauge peakBytes) {
     Reading reading = Reading.of(operations, startNanos, 0);
-    return reading.with(TIME, reading.seconds()).with(PEAK, peakBytes.highest() / MIB);
+    return reading.withDetail(TIME, reading.seconds()).withDetail(PEAK, peakBytes.highest() / MIB);
   }
 
   private void compareWrites(Deployment cluster) throws IOException, InterruptedException {
-    TurnClient client = testbed.writer(cluster, values.valueBytes());
-    Cell writes = new Cell(FlotillaDrivers.STREAM, Mix.SET, clients);
+    LoadClient client = testbed.startWriteClient(cluster, values.valueBytes());
+    LoadCase writes = new LoadCase(FlotillaDrivers.STREAM, Mix.SET, clients);
     client.run(writes, timing.warmup, 1);
     Reading.Generator load =
         _ -> client.run(writes, LEAD_IN_SECONDS, timing.seconds).requireNoFailures();
-    turns.rotate(
-        List.of(WITHOUT, WITH),
+    turns.runRoundRobin(
+        List.of(WITHOUT_ARCHIVING, WITH_ARCHIVING),
         (round, variant) -> {
-          if (variant.equals(WITH)) {
-            takeWhileArchiving(cluster, round, load);
+          if (variant.equals(WITH_ARCHIVING)) {
+            runTrialWhileArchiving(cluster, round, load);
           } else {
-            take(round, new Entrant(WITHOUT, cluster, load));
+            runTrial(round, new Candidate(WITHOUT_ARCHIVING, cluster, load));
           }
         });
   }
 
-  private void take(int round, Entrant entrant) throws IOException, InterruptedException {
-    turns.add(List.of(turns.take(Experiment.ARCHIVING, round, timing.wholeSeconds(), entrant)));
+  private void runTrial(int round, Candidate candidate) throws IOException, InterruptedException {
+    turns.add(
+        List.of(turns.runTrial(Experiment.ARCHIVING, round, timing.wholeSeconds(), candidate)));
   }
 
   /**
    * Measures the load while the backup service archives the log, starting after the service's first
    * backup.
    */
-  private void takeWhileArchiving(Deployment cluster, int round, Reading.Generator load)
+  private void runTrialWhileArchiving(Deployment cluster, int round, Reading.Generator load)
       throws IOException, InterruptedException {
     ArchiveProcess service = ArchiveProcess.start(testbed, cluster);
-    Path target = service.target();
-    Reading.Generator watched =
+    Path backupDirectory = service.target();
+    Reading.Generator instrumented =
         seconds -> {
           // Until the archive has a segment, its lag is counted from the start of the load.
           long startMillis = System.currentTimeMillis();
-          try (Gauge lag =
-              new Gauge(
+          try (PeakGauge lag =
+              new PeakGauge(
                   SLOW_PERIOD,
-                  () -> System.currentTimeMillis() - newestCut(target).orElse(startMillis))) {
+                  () ->
+                      System.currentTimeMillis()
+                          - archivedUntilMillis(backupDirectory).orElse(startMillis))) {
             return load.run(seconds)
-                .with(LAG, lag.highest() / 1e3)
-                .with(PEAK, ProcessUsage.of(service.process().pid()).peakBytes() / MIB);
+                .withDetail(LAG, lag.highest() / 1e3)
+                .withDetail(PEAK, ProcessUsage.of(service.process().pid()).peakBytes() / MIB);
           }
         };
-    take(round, new Entrant(WITH, cluster, watched));
+    runTrial(round, new Candidate(WITH_ARCHIVING, cluster, instrumented));
     service.stop();
   }
 
   /** Returns the time, in epoch milliseconds, up to which all writes are archived. */
-  private static OptionalLong newestCut(Path target) {
-    return children(target.toFile())
-        .flatMap(generation -> children(new File(generation, "log")))
+  private static OptionalLong archivedUntilMillis(Path backupDirectory) {
+    return children(backupDirectory.toFile())
+        .flatMap(subdirectory -> children(new File(subdirectory, "log")))
         .flatMap(BackupRun::children)
         .map(segment -> SEGMENT.matcher(segment.getName()))
         .filter(Matcher::matches)
@@ -257,18 +269,19 @@ record BackupRun(
    * Lists a directory. Unlike {@code Files.walk}, this tolerates concurrent renames by the backup
    * service.
    */
-  private static Stream<File> children(File folder) {
-    return Stream.ofNullable(folder.listFiles()).flatMap(Arrays::stream);
+  private static Stream<File> children(File directory) {
+    return Stream.ofNullable(directory.listFiles()).flatMap(Arrays::stream);
   }
 
   /** Samples a value periodically and keeps the maximum. */
-  private static final class Gauge implements AutoCloseable {
+  private static final class PeakGauge implements AutoCloseable {
     private final AtomicLong highest = new AtomicLong();
-    private final Repeated readings;
+    private final BackgroundRepeater readings;
 
-    Gauge(Duration period, LongSupplier figure) {
+    PeakGauge(Duration period, LongSupplier metric) {
       readings =
-          new Repeated(period, () -> highest.accumulateAndGet(figure.getAsLong(), Math::max));
+          new BackgroundRepeater(
+              period, () -> highest.accumulateAndGet(metric.getAsLong(), Math::max));
     }
 
     long highest() {

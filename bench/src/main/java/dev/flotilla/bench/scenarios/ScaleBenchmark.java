@@ -1,8 +1,8 @@
 package dev.flotilla.bench.scenarios;
 
 import dev.flotilla.bench.client.FlotillaDrivers;
-import dev.flotilla.bench.client.Trial.Cell;
-import dev.flotilla.bench.client.TurnClient;
+import dev.flotilla.bench.client.LoadClient;
+import dev.flotilla.bench.client.LocalLoadClient.LoadCase;
 import dev.flotilla.bench.load.Mix;
 import dev.flotilla.bench.report.Experiment;
 import dev.flotilla.bench.server.ControlGroups;
@@ -13,8 +13,8 @@ import dev.flotilla.bench.testbed.Deployment;
 import dev.flotilla.bench.testbed.Scale;
 import dev.flotilla.bench.testbed.Testbed;
 import dev.flotilla.bench.testbed.Timing;
-import dev.flotilla.bench.testbed.Turns;
-import dev.flotilla.bench.testbed.Turns.Entrant;
+import dev.flotilla.bench.testbed.TrialRunner;
+import dev.flotilla.bench.testbed.TrialRunner.Candidate;
 import java.io.IOException;
 import java.util.List;
 import java.util.Set;
@@ -35,7 +35,7 @@ import tools.jackson.databind.JsonNode;
       "Each turn starts a cluster, and warms it up for --warmup times its groups without the limit, and for half of --warmup under it. Exit code 78 without permission to make control groups."
     })
 public final class ScaleBenchmark extends Benchmark {
-  private static final int BAD_CONFIGURATION = 78;
+  private static final int EXIT_BAD_CONFIGURATION = 78;
 
   /**
    * The minimum CPU share in percent. A lower share would need a quota below the kernel's minimum
@@ -65,7 +65,7 @@ public final class ScaleBenchmark extends Benchmark {
   }
 
   @Override
-  protected Scale plan() {
+  protected Scale validateOptions() {
     require(groups.stream().allMatch(count -> count >= 1), "--groups: at least 1");
     require(share >= MIN_SHARE, "--share: at least " + MIN_SHARE);
     require(clients >= 1, "--clients: at least 1");
@@ -75,34 +75,36 @@ public final class ScaleBenchmark extends Benchmark {
   @Override
   protected int measure(Builds builds) throws IOException, InterruptedException {
     try (ControlGroups probe = new ControlGroups()) {
-      probe.limitProcessor(share);
+      probe.limitCpu(share);
     } catch (IOException e) {
       spec.commandLine().getErr().println("error: " + e.getMessage());
-      return BAD_CONFIGURATION;
+      return EXIT_BAD_CONFIGURATION;
     }
     return run(
         builds,
-        (testbed, turns) ->
-            turns.rotate(groups, (round, count) -> turn(testbed, turns, round, count)));
+        (testbed, runner) ->
+            runner.runRoundRobin(
+                groups, (round, count) -> runTrial(testbed, runner, round, count)));
   }
 
-  private void turn(Testbed testbed, Turns turns, int round, int count)
+  private void runTrial(Testbed testbed, TrialRunner runner, int round, int count)
       throws IOException, InterruptedException {
-    Deployment cluster = testbed.up("--groups=" + count);
-    TurnClient client = testbed.writer(cluster, Scale.VALUE_BYTES);
-    Cell writes = new Cell(FlotillaDrivers.STREAM, Mix.SET, clients * count);
+    Deployment cluster = testbed.startFlotilla("--groups=" + count);
+    LoadClient client = testbed.startWriteClient(cluster, Scale.VALUE_BYTES);
+    LoadCase writes = new LoadCase(FlotillaDrivers.STREAM, Mix.SET, clients * count);
     // The warm-up grows with the number of groups, because all nodes share the same cores.
     client.run(writes, timing.warmup * count, 1);
-    for (JsonNode node : cluster.clusterFile().path("nodes")) {
-      testbed.limits.limitProcessor(share, node.required("pid").asLong());
+    for (JsonNode node : cluster.processList().path("nodes")) {
+      testbed.cgroups.limitCpu(share, node.required("pid").asLong());
     }
     String variant = "%d × 3 nodes at %d %%".formatted(count, share);
-    Entrant entrant =
-        new Entrant(
+    Candidate candidate =
+        new Candidate(
             variant,
             cluster,
             _ -> client.run(writes, timing.warmup / 2, timing.seconds).requireNoFailures());
-    turns.add(List.of(turns.take(Experiment.SCALING, round, timing.wholeSeconds(), entrant)));
+    runner.add(
+        List.of(runner.runTrial(Experiment.SCALING, round, timing.wholeSeconds(), candidate)));
     testbed.keepOnly(Set.of());
   }
 }

@@ -1,9 +1,9 @@
 package dev.flotilla.bench.scenarios;
 
 import dev.flotilla.bench.client.FlotillaDrivers;
+import dev.flotilla.bench.client.LoadClient;
+import dev.flotilla.bench.client.LocalLoadClient.LoadCase;
 import dev.flotilla.bench.client.Reading;
-import dev.flotilla.bench.client.Trial.Cell;
-import dev.flotilla.bench.client.TurnClient;
 import dev.flotilla.bench.load.Mix;
 import dev.flotilla.bench.report.Experiment;
 import dev.flotilla.bench.server.LocalHttp;
@@ -15,8 +15,8 @@ import dev.flotilla.bench.testbed.Deployment;
 import dev.flotilla.bench.testbed.Scale;
 import dev.flotilla.bench.testbed.Testbed;
 import dev.flotilla.bench.testbed.Timing;
-import dev.flotilla.bench.testbed.Turns;
-import dev.flotilla.bench.testbed.Turns.Entrant;
+import dev.flotilla.bench.testbed.TrialRunner;
+import dev.flotilla.bench.testbed.TrialRunner.Candidate;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -38,7 +38,7 @@ import picocli.CommandLine.Option;
       "Nine nodes in processes of their own, three groups, and the balancer. Latency counts from when a request was due."
     })
 public final class TransferBenchmark extends Benchmark {
-  private static final Cell WRITES = new Cell(FlotillaDrivers.FORM, Mix.SET, Scale.CLIENTS);
+  private static final LoadCase WRITES = new LoadCase(FlotillaDrivers.FORM, Mix.SET, Scale.CLIENTS);
   private static final double LEAD_IN_SECONDS = 2;
   private static final Pattern DONE = Pattern.compile("\"done\" *: *true");
 
@@ -52,14 +52,14 @@ public final class TransferBenchmark extends Benchmark {
       paramLabel = "TIME",
       converter = Converters.PositiveSeconds.class,
       description = "Between two transfers.")
-  private double every = 2;
+  private double intervalSeconds = 2;
 
   public TransferBenchmark(BenchWorkspace workspace) {
     super(workspace, 22_080);
   }
 
   @Override
-  protected Scale plan() {
+  protected Scale validateOptions() {
     require(rate > 0, "--rate: more than 0");
     return timing.scale();
   }
@@ -69,18 +69,21 @@ public final class TransferBenchmark extends Benchmark {
     return run(builds, this::compare);
   }
 
-  private void compare(Testbed testbed, Turns turns) throws IOException, InterruptedException {
-    Deployment cluster = testbed.up();
-    TurnClient client = testbed.writer(cluster, Scale.VALUE_BYTES);
-    client.take(new TurnClient.Turn(WRITES, rate, timing.warmup, 1));
+  private void compare(Testbed testbed, TrialRunner runner)
+      throws IOException, InterruptedException {
+    Deployment cluster = testbed.startFlotilla();
+    LoadClient client = testbed.startWriteClient(cluster, Scale.VALUE_BYTES);
+    client.runTrial(new LoadClient.TrialSpec(WRITES, rate, timing.warmup, 1));
     Reading.Generator load =
-        _ -> client.take(new TurnClient.Turn(WRITES, rate, LEAD_IN_SECONDS, timing.seconds));
-    turns.measure(
+        _ ->
+            client.runTrial(
+                new LoadClient.TrialSpec(WRITES, rate, LEAD_IN_SECONDS, timing.seconds));
+    runner.measure(
         Experiment.TRANSFERS,
         timing.wholeSeconds(),
         List.of(
-            new Entrant("without transfers", cluster, load),
-            new Entrant(
+            new Candidate("without transfers", cluster, load),
+            new Candidate(
                 "with transfers", cluster, seconds -> withTransfers(cluster, load, seconds))));
   }
 
@@ -93,16 +96,16 @@ public final class TransferBenchmark extends Benchmark {
     List<String> nodes = new ArrayList<>(cluster.nodeAddresses());
     AtomicLong transfers = new AtomicLong();
     Reading reading;
-    try (Repeated _ =
-        new Repeated(
-            Timing.duration(every),
+    try (BackgroundRepeater _ =
+        new BackgroundRepeater(
+            Timing.duration(intervalSeconds),
             () -> {
-              String answer = LocalHttp.send("POST", nodes.getFirst(), "/step-down", "").body();
-              transfers.addAndGet(DONE.matcher(answer).results().count());
+              String response = LocalHttp.send("POST", nodes.getFirst(), "/step-down", "").body();
+              transfers.addAndGet(DONE.matcher(response).results().count());
               Collections.rotate(nodes, -1);
             })) {
       reading = load.run(seconds);
     }
-    return reading.with("transfers", transfers.doubleValue());
+    return reading.withDetail("transfers", transfers.doubleValue());
   }
 }

@@ -5,8 +5,8 @@ import java.time.Duration;
 
 /** Polls a condition until it holds or a timeout expires. */
 public final class Await {
-  private static final Duration LIMIT = Duration.ofMinutes(15);
-  private static final long PAUSE_MILLIS = 50;
+  private static final Duration DEFAULT_TIMEOUT = Duration.ofMinutes(15);
+  private static final long POLL_MILLIS = 50;
 
   /** The condition to wait for. An exception aborts the wait. */
   public interface Condition {
@@ -15,19 +15,19 @@ public final class Await {
 
   private Await() {}
 
-  public static void until(String what, Condition condition)
+  public static void until(String description, Condition condition)
       throws IOException, InterruptedException {
-    until(what, LIMIT, condition);
+    until(description, DEFAULT_TIMEOUT, condition);
   }
 
-  public static void until(String what, Duration limit, Condition condition)
+  public static void until(String description, Duration timeout, Condition condition)
       throws IOException, InterruptedException {
     long startNanos = System.nanoTime();
     while (!condition.holds()) {
-      if (System.nanoTime() - startNanos > limit.toNanos()) {
-        throw new IOException("gave up waiting until " + what);
+      if (System.nanoTime() - startNanos > timeout.toNanos()) {
+        throw new IOException("gave up waiting until " + description);
       }
-      Thread.sleep(PAUSE_MILLIS);
+      Thread.sleep(POLL_MILLIS);
     }
   }
 }

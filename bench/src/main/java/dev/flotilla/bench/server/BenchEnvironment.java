@@ -27,7 +27,7 @@ public record BenchEnvironment(Path root, Path checkout, int basePort) {
   private static final String CLIENT_HEAP = "1g";
 
   /** JVM options required by the various versions of Netty, protobuf and RocksDB. */
-  private static final List<String> ACCESS =
+  private static final List<String> COMMON_JVM_OPTIONS =
       List.of(
           "--enable-native-access=ALL-UNNAMED",
           "--sun-misc-unsafe-memory-access=allow",
@@ -61,7 +61,7 @@ public record BenchEnvironment(Path root, Path checkout, int basePort) {
   private static List<String> jvm(String heap, String classPath, String... options) {
     List<String> command = new ArrayList<>(List.of(JAVA_HOME.resolve("bin/java").toString()));
     command.addAll(List.of(options));
-    command.addAll(ACCESS);
+    command.addAll(COMMON_JVM_OPTIONS);
     command.addAll(List.of("-Xms" + heap, "-Xmx" + heap, "-cp", classPath));
     return command;
   }
@@ -83,7 +83,7 @@ public record BenchEnvironment(Path root, Path checkout, int basePort) {
    * libraries are excluded, because their versions would conflict.
    */
   public String classPathOf(String name) throws IOException {
-    Path target = targetOf(name);
+    Path target = buildDirectoryOf(name);
     List<String> entries = new ArrayList<>();
     entries.add(target.resolve("classes").toString());
     entries.add(target.resolve("lib") + "/*");
@@ -104,7 +104,7 @@ public record BenchEnvironment(Path root, Path checkout, int basePort) {
   public String versionOf(String name, String artifact) throws IOException {
     // Requires a digit, because this name may be a prefix of another artifact's name.
     Pattern jar = Pattern.compile(Pattern.quote(artifact) + "-([0-9].*)\\.jar");
-    Path jars = targetOf(name).resolve("lib");
+    Path jars = buildDirectoryOf(name).resolve("lib");
     if (Files.isDirectory(jars)) {
       try (Stream<Path> files = Files.list(jars)) {
         for (Path file : files.toList()) {
@@ -119,7 +119,7 @@ public record BenchEnvironment(Path root, Path checkout, int basePort) {
   }
 
   /** Returns the Maven build directory of a separately built system. */
-  public Path targetOf(String name) {
+  public Path buildDirectoryOf(String name) {
     return root.resolve("bench/compare").resolve(name).resolve("target");
   }
 

@@ -11,7 +11,7 @@ import java.util.Optional;
  * system's journal.
  */
 public record BlockDevice(Path statistics) {
-  private static final int WRITTEN_SECTORS = 6;
+  private static final int WRITTEN_SECTORS_FIELD = 6;
   private static final int SECTOR_BYTES = 512;
 
   /**
@@ -38,6 +38,6 @@ public record BlockDevice(Path statistics) {
   /** Returns the bytes that all processes have written to the device since boot. */
   public long writtenBytes() throws IOException {
     String[] fields = Files.readString(statistics).strip().split("\\s+", -1);
-    return Long.parseLong(fields[WRITTEN_SECTORS]) * SECTOR_BYTES;
+    return Long.parseLong(fields[WRITTEN_SECTORS_FIELD]) * SECTOR_BYTES;
   }
 }

@@ -19,10 +19,10 @@ public final class ControlGroups implements AutoCloseable {
    */
   private static final int PERIOD_MICROS = 20_000;
 
-  private static final AtomicInteger NUMBERS = new AtomicInteger();
+  private static final AtomicInteger SEQUENCE = new AtomicInteger();
 
   private final boolean isVersion2 = Files.exists(MOUNT.resolve("cgroup.controllers"));
-  private final List<Path> made = new ArrayList<>();
+  private final List<Path> created = new ArrayList<>();
 
   /**
    * Creates a cgroup without swap, whose memory limit includes the page cache. The kernel kills a
@@ -31,10 +31,10 @@ public final class ControlGroups implements AutoCloseable {
    * @return a wrapper command that enters the cgroup and then runs the given command
    */
   public List<String> limitMemory(long bytes, List<String> command) throws IOException {
-    Path group = make("memory");
+    Path cgroup = create("memory");
     String limit = Long.toString(bytes);
-    Files.writeString(group.resolve(isVersion2 ? "memory.max" : "memory.limit_in_bytes"), limit);
-    Path swap = group.resolve(isVersion2 ? "memory.swap.max" : "memory.memsw.limit_in_bytes");
+    Files.writeString(cgroup.resolve(isVersion2 ? "memory.max" : "memory.limit_in_bytes"), limit);
+    Path swap = cgroup.resolve(isVersion2 ? "memory.swap.max" : "memory.memsw.limit_in_bytes");
     if (Files.exists(swap)) {
       Files.writeString(swap, isVersion2 ? "0" : limit);
     } else if (Files.readAllLines(Path.of("/proc/swaps")).size() > 1) {
@@ -46,7 +46,7 @@ public final class ControlGroups implements AutoCloseable {
                 "sh",
                 "-c",
                 "echo $$ >\"$0\" && exec \"$@\"",
-                group.resolve("cgroup.procs").toString()));
+                cgroup.resolve("cgroup.procs").toString()));
     confined.addAll(command);
     return confined;
   }
@@ -55,27 +55,27 @@ public final class ControlGroups implements AutoCloseable {
    * Creates a cgroup that is limited to a percentage of one core, and moves the running processes
    * into it.
    */
-  public void limitProcessor(int percent, long... pids) throws IOException {
-    Path group = make("cpu");
+  public void limitCpu(int percent, long... pids) throws IOException {
+    Path cgroup = create("cpu");
     int quota = PERIOD_MICROS * percent / 100;
     if (isVersion2) {
-      Files.writeString(group.resolve("cpu.max"), quota + " " + PERIOD_MICROS);
+      Files.writeString(cgroup.resolve("cpu.max"), quota + " " + PERIOD_MICROS);
     } else {
-      Files.writeString(group.resolve("cpu.cfs_period_us"), Integer.toString(PERIOD_MICROS));
-      Files.writeString(group.resolve("cpu.cfs_quota_us"), Integer.toString(quota));
+      Files.writeString(cgroup.resolve("cpu.cfs_period_us"), Integer.toString(PERIOD_MICROS));
+      Files.writeString(cgroup.resolve("cpu.cfs_quota_us"), Integer.toString(quota));
     }
     for (long pid : pids) {
-      Files.writeString(group.resolve("cgroup.procs"), Long.toString(pid));
+      Files.writeString(cgroup.resolve("cgroup.procs"), Long.toString(pid));
     }
   }
 
-  private synchronized Path make(String controller) throws IOException {
+  private synchronized Path create(String controller) throws IOException {
     Path parent = parent(controller);
     String name =
-        "flotilla-bench-" + ProcessHandle.current().pid() + "-" + NUMBERS.incrementAndGet();
+        "flotilla-bench-" + ProcessHandle.current().pid() + "-" + SEQUENCE.incrementAndGet();
     try {
-      made.add(Files.createDirectory(parent.resolve(name)));
-      return made.getLast();
+      created.add(Files.createDirectory(parent.resolve(name)));
+      return created.getLast();
     } catch (IOException e) {
       throw new IOException("cannot make a control group under " + parent + ": " + e, e);
     }
@@ -103,9 +103,9 @@ public final class ControlGroups implements AutoCloseable {
   /** Removes the cgroups, whose processes must have exited. */
   @Override
   public synchronized void close() throws IOException {
-    for (Path group : made) {
-      Files.deleteIfExists(group);
+    for (Path cgroup : created) {
+      Files.deleteIfExists(cgroup);
     }
-    made.clear();
+    created.clear();
   }
 }

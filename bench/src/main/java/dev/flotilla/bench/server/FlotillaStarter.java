@@ -23,9 +23,9 @@ public record FlotillaStarter(int portOffset, List<String> options, Map<String, 
   /** The name of the cluster's data directory within the processes' working directory. */
   public static final String DATA = "data";
 
-  private static final int PORTS = 300;
-  private static final long PAUSE_MILLIS = 150;
-  private static final String NAME = "up";
+  private static final int DEFAULT_PORT_OFFSET = 300;
+  private static final long POLL_MILLIS = 150;
+  private static final String PROCESS_NAME = "up";
   // The supervisor prints this once every group has a leader. A client that connects earlier may
   // not discover all groups.
   private static final String READY = "\"ready\":true";
@@ -36,7 +36,7 @@ public record FlotillaStarter(int portOffset, List<String> options, Map<String, 
    */
   public FlotillaStarter(int groups, int memoryMib) {
     this(
-        PORTS,
+        DEFAULT_PORT_OFFSET,
         List.of("--groups=" + groups),
         Map.of(
             "FLOTILLA_MEMORY",
@@ -66,14 +66,14 @@ public record FlotillaStarter(int portOffset, List<String> options, Map<String, 
             "--data-dir=" + data,
             "--output=json");
     command.addAll(options);
-    Process supervisor = processes.start(NAME, command, variables);
+    Process supervisor = processes.start(PROCESS_NAME, command, variables);
     Await.until(
         "Flotilla is ready",
         () -> {
-          if (supervisor.waitFor(PAUSE_MILLIS, TimeUnit.MILLISECONDS)) {
+          if (supervisor.waitFor(POLL_MILLIS, TimeUnit.MILLISECONDS)) {
             throw new IOException("Flotilla did not start");
           }
-          return Files.readString(processes.log(NAME)).contains(READY);
+          return Files.readString(processes.logFile(PROCESS_NAME)).contains(READY);
         });
     return servers(data);
   }

@@ -26,13 +26,13 @@ import java.util.function.Function;
  * @param leaders the leaders by group id
  */
 record GroupLeaders(List<String> nodes, Map<Integer, GroupLeaders.Leader> leaders) {
-  private static final Duration LIMIT = Duration.ofSeconds(15);
-  private static final Duration TIMEOUT = Duration.ofSeconds(2);
+  private static final Duration RESTORE_TIMEOUT = Duration.ofSeconds(15);
+  private static final Duration CALL_TIMEOUT = Duration.ofSeconds(2);
 
   /**
    * The polling interval, which is long enough for resumed nodes to notice their expired timers.
    */
-  private static final Duration PERIOD = Duration.ofMillis(200);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
   record Leader(int node, String address) {}
 
@@ -49,22 +49,23 @@ record GroupLeaders(List<String> nodes, Map<Integer, GroupLeaders.Leader> leader
    */
   boolean restore() throws InterruptedException {
     try (Network network = new Network(1)) {
-      for (long start = System.nanoTime(); System.nanoTime() - start < LIMIT.toNanos(); ) {
-        Thread.sleep(PERIOD);
-        Map<Integer, Leader> now = find(network, nodes);
-        if (now.entrySet().containsAll(leaders.entrySet())) {
+      for (long start = System.nanoTime();
+          System.nanoTime() - start < RESTORE_TIMEOUT.toNanos(); ) {
+        Thread.sleep(POLL_INTERVAL);
+        Map<Integer, Leader> currentLeaders = find(network, nodes);
+        if (currentLeaders.entrySet().containsAll(leaders.entrySet())) {
           return true;
         }
         leaders.forEach((group, former) -> {
-          Leader current = now.get(group);
+          Leader current = currentLeaders.get(group);
           if (current != null && !current.equals(former)) {
             TransferLeadershipRequest transfer =
                 TransferLeadershipRequest.newBuilder()
                     .setGroup(group)
                     .setTarget(former.node)
-                    .setTimeoutMillis((int) TIMEOUT.toMillis() / 2)
+                    .setTimeoutMillis((int) CALL_TIMEOUT.toMillis() / 2)
                     .build();
-            ask(network, current.address, admin -> admin.transferLeadership(transfer));
+            callAdmin(network, current.address, admin -> admin.transferLeadership(transfer));
           }
         });
       }
@@ -76,7 +77,7 @@ record GroupLeaders(List<String> nodes, Map<Integer, GroupLeaders.Leader> leader
     Map<Integer, Leader> leaders = new HashMap<>();
     for (String address : nodes) {
       NodeStatus status =
-          ask(network, address, admin -> admin.status(StatusRequest.getDefaultInstance()))
+          callAdmin(network, address, admin -> admin.status(StatusRequest.getDefaultInstance()))
               .orElse(NodeStatus.getDefaultInstance());
       status.getReplicasList().stream()
           .filter(replica -> replica.getRole() == Role.ROLE_LEADER)
@@ -86,12 +87,13 @@ record GroupLeaders(List<String> nodes, Map<Integer, GroupLeaders.Leader> leader
     return leaders;
   }
 
-  private static <T> Optional<T> ask(
+  private static <T> Optional<T> callAdmin(
       Network network, String address, Function<AdminBlockingStub, T> call) {
     ManagedChannel channel =
         network.channelBuilder(NodeAddress.parse(address), network.nextLoop()).build();
     try {
-      return Optional.of(call.apply(AdminGrpc.newBlockingStub(channel).withDeadlineAfter(TIMEOUT)));
+      return Optional.of(
+          call.apply(AdminGrpc.newBlockingStub(channel).withDeadlineAfter(CALL_TIMEOUT)));
     } catch (StatusRuntimeException e) {
       return Optional.empty();
     } finally {

@@ -15,7 +15,7 @@ public record GroupsApi(String balancer) {
   private static final String PATH = "/api/groups";
 
   /** The polling interval. Polls are costly, because each makes the balancer query every node. */
-  private static final Duration PAUSE = Duration.ofMillis(200);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
   /**
    * The progress of the most recent addition or removal.
@@ -39,7 +39,7 @@ public record GroupsApi(String balancer) {
     LocalHttp.call("POST", balancer, "/api/placement/pause", "");
   }
 
-  public long keysOf(String name) throws IOException, InterruptedException {
+  public long keyCount(String name) throws IOException, InterruptedException {
     return overview()
         .path("groups")
         .valueStream()
@@ -51,12 +51,12 @@ public record GroupsApi(String balancer) {
   }
 
   /** Polls the progress until the condition holds, about four times per second like the CLI. */
-  public void await(String what, Predicate<Progress> condition)
+  public void await(String description, Predicate<Progress> condition)
       throws IOException, InterruptedException {
     Await.until(
-        what,
+        description,
         () -> {
-          Thread.sleep(PAUSE);
+          Thread.sleep(POLL_INTERVAL);
           JsonNode progress = overview().required("progress");
           return condition.test(
               new Progress(

@@ -58,7 +58,7 @@ public final class LocalHttp {
   }
 
   /** Reads and discards a streaming response until the returned future is cancelled. */
-  public static Future<?> follow(String address, String path) {
+  public static Future<?> drainStream(String address, String path) {
     return CLIENT.sendAsync(request(address, path).build(), HttpResponse.BodyHandlers.discarding());
   }
 

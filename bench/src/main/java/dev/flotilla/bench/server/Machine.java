@@ -34,7 +34,7 @@ public final class Machine {
     if (!commit.matches("[0-9a-f]+")) {
       throw new IOException("results name their commit, and git says: " + commit);
     }
-    return hasCodeOf(root, commit) ? commit : commit + "-dirty";
+    return codeMatchesCommit(root, commit) ? commit : commit + "-dirty";
   }
 
   /** Returns the checkout's commit, or its directory name if it is not a Git repository. */
@@ -48,7 +48,7 @@ public final class Machine {
    * Returns whether the checkout matches the commit, ignoring documentation and the benchmark
    * results stored with it.
    */
-  public static boolean hasCodeOf(Path root, String commit)
+  public static boolean codeMatchesCommit(Path root, String commit)
       throws IOException, InterruptedException {
     return Loopback.firstLine(
             "git",

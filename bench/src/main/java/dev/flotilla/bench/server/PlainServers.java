@@ -32,12 +32,12 @@ public abstract sealed class PlainServers implements Starter {
   /**
    * Returns the command line of one server.
    *
-   * @param number the server's zero-based index
+   * @param index the server's zero-based index
    * @param directory the server's data directory
    * @param addresses the addresses of all servers
    */
   abstract List<String> command(
-      BenchEnvironment environment, int number, String directory, List<String> addresses)
+      BenchEnvironment environment, int index, String directory, List<String> addresses)
       throws IOException;
 
   @Override
@@ -74,16 +74,16 @@ public abstract sealed class PlainServers implements Starter {
 
     @Override
     List<String> command(
-        BenchEnvironment environment, int number, String directory, List<String> addresses) {
-      String client = "http://" + addresses.get(number);
+        BenchEnvironment environment, int index, String directory, List<String> addresses) {
+      String client = "http://" + addresses.get(index);
       return List.of(
           "etcd",
-          "--name=n" + number,
+          "--name=n" + index,
           "--data-dir=" + directory,
           "--listen-client-urls=" + client,
           "--advertise-client-urls=" + client,
-          "--listen-peer-urls=" + peer(environment, number),
-          "--initial-advertise-peer-urls=" + peer(environment, number),
+          "--listen-peer-urls=" + peer(environment, index),
+          "--initial-advertise-peer-urls=" + peer(environment, index),
           "--initial-cluster="
               + IntStream.range(0, MEMBERS)
                   .mapToObj(i -> "n" + i + "=" + peer(environment, i))
@@ -95,8 +95,8 @@ public abstract sealed class PlainServers implements Starter {
           "--log-level=error");
     }
 
-    private static String peer(BenchEnvironment environment, int number) {
-      return "http://" + Loopback.HOST + ":" + (environment.basePort() + PEER_PORT_OFFSET + number);
+    private static String peer(BenchEnvironment environment, int index) {
+      return "http://" + Loopback.HOST + ":" + (environment.basePort() + PEER_PORT_OFFSET + index);
     }
   }
 
@@ -118,7 +118,7 @@ public abstract sealed class PlainServers implements Starter {
 
     @Override
     List<String> command(
-        BenchEnvironment environment, int number, String directory, List<String> addresses) {
+        BenchEnvironment environment, int index, String directory, List<String> addresses) {
       String port = addresses.getFirst().substring(Loopback.HOST.length() + 1);
       return List.of(
           "redis-server",
@@ -155,8 +155,8 @@ public abstract sealed class PlainServers implements Starter {
      *     zero-based index, and the addresses of all servers
      * @param artifact the Maven artifact whose version is reported as the system's
      */
-    public Java(String name, String mainClass, String artifact, int ports) {
-      super(3, ports);
+    public Java(String name, String mainClass, String artifact, int firstPortOffset) {
+      super(3, firstPortOffset);
       this.name = name;
       this.mainClass = mainClass;
       this.artifact = artifact;
@@ -174,10 +174,10 @@ public abstract sealed class PlainServers implements Starter {
 
     @Override
     List<String> command(
-        BenchEnvironment environment, int number, String directory, List<String> addresses)
+        BenchEnvironment environment, int index, String directory, List<String> addresses)
         throws IOException {
       List<String> command = environment.serverJvm(environment.classPathOf(name));
-      command.addAll(List.of(mainClass, directory, Integer.toString(number)));
+      command.addAll(List.of(mainClass, directory, Integer.toString(index)));
       command.addAll(addresses);
       return command;
     }

@@ -40,9 +40,9 @@ public record ProcessUsage(long cpuNanos, long writtenBytes, long peakBytes) {
    * Waits until the processes are nearly idle, meaning that their background work has finished, or
    * until the timeout.
    */
-  public static void awaitQuiet(Supplier<ProcessUsage> usage, Duration limit)
+  public static void awaitQuiet(Supplier<ProcessUsage> usage, Duration timeout)
       throws InterruptedException {
-    for (long waited = 0; waited < limit.toMillis(); waited += QUIET_MILLIS) {
+    for (long waited = 0; waited < timeout.toMillis(); waited += QUIET_MILLIS) {
       long before = usage.get().cpuNanos;
       Thread.sleep(QUIET_MILLIS);
       if (usage.get().cpuNanos - before <= QUIET_CORES * QUIET_MILLIS * 1e6) {

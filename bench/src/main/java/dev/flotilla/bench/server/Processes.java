@@ -30,7 +30,7 @@ public final class Processes implements AutoCloseable {
    * A shell script that sends the signal $0 to the process ids in its arguments, ignoring processes
    * that have already exited.
    */
-  private static final String SIGNAL =
+  private static final String SIGNAL_SCRIPT =
       "for pid; do kill -$0 $pid || [ ! -e /proc/$pid ] || failed=1; done; exit ${failed:-0}";
 
   private final Path directory;
@@ -59,7 +59,7 @@ public final class Processes implements AutoCloseable {
       throws IOException {
     ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
     builder.environment().putAll(extraEnvironment);
-    Process process = launch(builder.redirectOutput(Redirect.appendTo(log(name).toFile())));
+    Process process = launch(builder.redirectOutput(Redirect.appendTo(logFile(name).toFile())));
     process.getOutputStream().close();
     return process;
   }
@@ -70,15 +70,15 @@ public final class Processes implements AutoCloseable {
    * @throws IOException if the program fails or times out
    */
   public String run(
-      String name, List<String> command, Map<String, String> extraEnvironment, Duration limit)
+      String name, List<String> command, Map<String, String> extraEnvironment, Duration timeout)
       throws IOException, InterruptedException {
-    Files.deleteIfExists(log(name));
+    Files.deleteIfExists(logFile(name));
     Process process = start(name, command, extraEnvironment);
-    if (!process.waitFor(limit)) {
+    if (!process.waitFor(timeout)) {
       process.destroyForcibly().waitFor();
-      throw new IOException(name + " has not ended within " + limit.toSeconds() + " s");
+      throw new IOException(name + " has not ended within " + timeout.toSeconds() + " s");
     }
-    String output = Files.readString(log(name), StandardCharsets.ISO_8859_1);
+    String output = Files.readString(logFile(name), StandardCharsets.ISO_8859_1);
     if (process.exitValue() != 0) {
       throw new IOException(name + " ended with " + process.exitValue() + ": " + output.strip());
     }
@@ -89,16 +89,18 @@ public final class Processes implements AutoCloseable {
    * Starts a process whose standard input and output are piped to the caller. Standard error goes
    * to the process's log.
    */
-  public Process startToRead(String name, List<String> command) throws IOException {
-    return launch(new ProcessBuilder(command).redirectError(Redirect.appendTo(log(name).toFile())));
+  public Process startPiped(String name, List<String> command) throws IOException {
+    return launch(
+        new ProcessBuilder(command).redirectError(Redirect.appendTo(logFile(name).toFile())));
   }
 
   /** Starts a process whose standard output goes to a file; standard error goes to its log. */
-  public Process startInto(Path output, String name, List<String> command) throws IOException {
+  public Process startWithOutputFile(Path output, String name, List<String> command)
+      throws IOException {
     return launch(
         new ProcessBuilder(command)
             .redirectOutput(output.toFile())
-            .redirectError(Redirect.appendTo(log(name).toFile())));
+            .redirectError(Redirect.appendTo(logFile(name).toFile())));
   }
 
   private synchronized Process launch(ProcessBuilder builder) throws IOException {
@@ -107,38 +109,38 @@ public final class Processes implements AutoCloseable {
     }
     Process process = builder.directory(directory.toFile()).start();
     started.add(process);
-    record(process.pid());
+    recordPid(process.pid());
     return process;
   }
 
-  private void record(long pid) throws IOException {
+  private void recordPid(long pid) throws IOException {
     Files.writeString(pidFile, pid + "\n", StandardOpenOption.CREATE, StandardOpenOption.APPEND);
   }
 
   /** Suspends all processes and their descendants with SIGSTOP. */
   public void pause() throws IOException, InterruptedException {
-    List<Long> pids = living();
+    List<Long> pids = livePids();
     for (long pid : pids) {
       // Record descendants for cleanup too: a suspended process cannot notice that its parent was
       // killed.
-      record(pid);
+      recordPid(pid);
     }
     signal("STOP", pids);
   }
 
   /** Resumes the suspended processes with SIGCONT. */
-  public void proceed() throws IOException, InterruptedException {
-    signal("CONT", living());
+  public void resume() throws IOException, InterruptedException {
+    signal("CONT", livePids());
   }
 
   /** Sends a signal, such as STOP, to the given processes. */
   public void signal(String name, List<Long> pids) throws IOException, InterruptedException {
-    List<String> command = new ArrayList<>(List.of("sh", "-c", SIGNAL, name));
+    List<String> command = new ArrayList<>(List.of("sh", "-c", SIGNAL_SCRIPT, name));
     pids.forEach(pid -> command.add(pid.toString()));
     run("kill", command, Map.of(), Duration.ofSeconds(GRACE_SECONDS));
   }
 
-  private synchronized List<Long> living() {
+  private synchronized List<Long> livePids() {
     return started.stream()
         .filter(Process::isAlive)
         .flatMap(process -> Stream.concat(Stream.of(process.toHandle()), process.descendants()))
@@ -147,12 +149,12 @@ public final class Processes implements AutoCloseable {
   }
 
   /** Returns the log file of the named process. */
-  public Path log(String name) {
+  public Path logFile(String name) {
     return directory.resolve(name + ".log");
   }
 
   /** Returns the last lines of all logs, for diagnosing a failure. */
-  public String tails() throws IOException {
+  public String logTails() throws IOException {
     StringBuilder text = new StringBuilder();
     try (DirectoryStream<Path> logs = Files.newDirectoryStream(directory, "*.log")) {
       for (Path log : logs) {
@@ -168,15 +170,15 @@ public final class Processes implements AutoCloseable {
 
   @Override
   public void close() {
-    end(true);
+    terminate(true);
   }
 
   /** Kills all processes without a grace period. */
   public void kill() {
-    end(false);
+    terminate(false);
   }
 
-  private synchronized void end(boolean isGraceful) {
+  private synchronized void terminate(boolean isGraceful) {
     closed = true;
     List<ProcessHandle> all = new ArrayList<>();
     for (Process process : started) {

@@ -8,8 +8,8 @@ import dev.flotilla.bench.testbed.Deployment;
 import dev.flotilla.bench.testbed.Scale;
 import dev.flotilla.bench.testbed.Testbed;
 import dev.flotilla.bench.testbed.Testbed.Kind;
-import dev.flotilla.bench.testbed.Turns;
-import dev.flotilla.bench.testbed.Turns.Entrant;
+import dev.flotilla.bench.testbed.TrialRunner;
+import dev.flotilla.bench.testbed.TrialRunner.Candidate;
 import java.io.IOException;
 import java.util.List;
 
@@ -18,28 +18,28 @@ import java.util.List;
  * through a balancer to three nodes. The part is meant for comparing two builds, so it uses many
  * short trials.
  */
-record CostPart(Testbed testbed, Turns turns, Scale scale) {
-  private static final int SECONDS = 4;
+record CostPart(Testbed testbed, TrialRunner runner, Scale scale) {
+  private static final int TRIAL_SECONDS = 4;
 
-  void cost() throws IOException, InterruptedException {
+  void measureCpuCost() throws IOException, InterruptedException {
     Deployment cluster = testbed.get(Kind.FLOTILLA);
     int keys = scale.count(Scale.KEYS);
     BulkLoader.overHttp(cluster.address(), new BulkKeys(Scale.VALUE_BYTES)).load(0, keys);
     Wrk forms = new Wrk(cluster.processes, cluster.address(), Wrk.FORM, keys, Scale.VALUE_BYTES);
     // Warm up the reads between two write phases, because reads make the JVMs recompile shared
     // code.
-    turns.warmUp(cluster, "the first writes", 8, forms::writes);
-    turns.warmUp(cluster, EtcdParts.HTTP_READS, 12, forms::checkedReads);
-    turns.warmUp(cluster, EtcdParts.HTTP_WRITES, 36, forms::writes);
-    turns.warmUp(cluster, "checked reads", 4, forms::checkedReads);
-    measure(Experiment.GET_COST, new Entrant(Subject.FLOTILLA, cluster, forms::reads));
-    measure(Experiment.SET_COST, new Entrant(Subject.FLOTILLA, cluster, forms::writes));
+    runner.warmUp(cluster, "the first writes", 8, forms::writes);
+    runner.warmUp(cluster, EtcdParts.HTTP_READS, 12, forms::checkedReads);
+    runner.warmUp(cluster, EtcdParts.HTTP_WRITES, 36, forms::writes);
+    runner.warmUp(cluster, "checked reads", 4, forms::checkedReads);
+    measure(Experiment.GET_COST, new Candidate(Subject.FLOTILLA, cluster, forms::reads));
+    measure(Experiment.SET_COST, new Candidate(Subject.FLOTILLA, cluster, forms::writes));
   }
 
-  private void measure(Experiment experiment, Entrant flotilla)
+  private void measure(Experiment experiment, Candidate flotilla)
       throws IOException, InterruptedException {
-    turns.repeat(
+    runner.runRounds(
         2 * scale.rounds(),
-        round -> turns.add(List.of(turns.take(experiment, round, SECONDS, flotilla))));
+        round -> runner.add(List.of(runner.runTrial(experiment, round, TRIAL_SECONDS, flotilla))));
   }
 }

@@ -9,8 +9,8 @@ import dev.flotilla.bench.testbed.Deployment;
 import dev.flotilla.bench.testbed.Scale;
 import dev.flotilla.bench.testbed.Testbed;
 import dev.flotilla.bench.testbed.Testbed.Kind;
-import dev.flotilla.bench.testbed.Turns;
-import dev.flotilla.bench.testbed.Turns.Entrant;
+import dev.flotilla.bench.testbed.TrialRunner;
+import dev.flotilla.bench.testbed.TrialRunner.Candidate;
 import dev.flotilla.client.FlotillaClient;
 import java.io.IOException;
 import java.io.Writer;
@@ -25,67 +25,68 @@ import java.util.concurrent.atomic.AtomicInteger;
  * The benchmark parts that use millions of keys: how the data size affects throughput, and how fast
  * bulk loading is compared with single writes (HTTP form posts).
  */
-record DataParts(Testbed testbed, Turns turns, Scale scale) {
+record DataParts(Testbed testbed, TrialRunner runner, Scale scale) {
   private static final int SMALL_KEYS = 300_000;
   private static final int LARGE_KEYS = 3_000_000;
-  private static final int TURN_KEYS = 200_000;
+  private static final int KEYS_PER_TRIAL = 200_000;
   private static final BulkKeys KEYS = new BulkKeys(256);
-  private static final Duration IMPORT_LIMIT = Duration.ofMinutes(2);
+  private static final Duration IMPORT_TIMEOUT = Duration.ofMinutes(2);
 
-  void size() throws IOException, InterruptedException {
-    Deployment large = loaded(Kind.LARGE_DATA, LARGE_KEYS);
-    Deployment small = loaded(Kind.FLOTILLA, SMALL_KEYS);
-    Wrk toLarge = forms(large, LARGE_KEYS);
-    Wrk toSmall = forms(small, SMALL_KEYS);
-    turns.warmUp(large, EtcdParts.HTTP_WRITES, 45, toLarge::writes);
-    turns.warmUp(small, EtcdParts.HTTP_WRITES, 50, toSmall::writes);
+  void measureDataSize() throws IOException, InterruptedException {
+    Deployment large = preloadedCluster(Kind.LARGE_DATA, LARGE_KEYS);
+    Deployment small = preloadedCluster(Kind.FLOTILLA, SMALL_KEYS);
+    Wrk toLarge = formLoad(large, LARGE_KEYS);
+    Wrk toSmall = formLoad(small, SMALL_KEYS);
+    runner.warmUp(large, EtcdParts.HTTP_WRITES, 45, toLarge::writes);
+    runner.warmUp(small, EtcdParts.HTTP_WRITES, 50, toSmall::writes);
     // RocksDB compacts level 0 about every 700,000 writes, and a trial should include several
     // compactions. The large data set gets longer trials, because it is slower and its compactions
     // cost more.
-    turns.measure(
+    runner.measure(
         Experiment.SIZE_WRITES,
         40,
         List.of(
-            new Entrant(Subject.SMALL_DATA, small, toSmall::writes),
-            new Entrant(Subject.LARGE_DATA, large, seconds -> toLarge.writes(3 * seconds))));
-    turns.warmUp(small, EtcdParts.HTTP_READS, 15, toSmall::checkedReads);
-    turns.warmUp(large, EtcdParts.HTTP_READS, 15, toLarge::checkedReads);
-    turns.measure(
+            new Candidate(Subject.SMALL_DATA, small, toSmall::writes),
+            new Candidate(Subject.LARGE_DATA, large, seconds -> toLarge.writes(3 * seconds))));
+    runner.warmUp(small, EtcdParts.HTTP_READS, 15, toSmall::checkedReads);
+    runner.warmUp(large, EtcdParts.HTTP_READS, 15, toLarge::checkedReads);
+    runner.measure(
         Experiment.SIZE_READS,
         4,
         List.of(
-            new Entrant(Subject.SMALL_DATA, small, toSmall::reads),
-            new Entrant(Subject.LARGE_DATA, large, toLarge::reads)));
+            new Candidate(Subject.SMALL_DATA, small, toSmall::reads),
+            new Candidate(Subject.LARGE_DATA, large, toLarge::reads)));
   }
 
-  void batches() throws IOException, InterruptedException {
-    Deployment large = loaded(Kind.LARGE_DATA, LARGE_KEYS);
-    Deployment small = loaded(Kind.FLOTILLA, SMALL_KEYS);
-    Wrk singles = forms(small, Scale.KEYS);
-    turns.warmUp(small, EtcdParts.HTTP_WRITES, 50, singles::writes);
+  void measureBulkLoading() throws IOException, InterruptedException {
+    Deployment large = preloadedCluster(Kind.LARGE_DATA, LARGE_KEYS);
+    Deployment small = preloadedCluster(Kind.FLOTILLA, SMALL_KEYS);
+    Wrk singles = formLoad(small, Scale.KEYS);
+    runner.warmUp(small, EtcdParts.HTTP_WRITES, 50, singles::writes);
     AtomicInteger next = new AtomicInteger(scale.count(LARGE_KEYS));
-    int keys = scale.count(TURN_KEYS);
+    int keys = scale.count(KEYS_PER_TRIAL);
     try (FlotillaClient client = FlotillaClient.connect(large.servers.addresses().get(1))) {
       BulkLoader overHttp = BulkLoader.overHttp(large.address(), KEYS);
       BulkLoader overClient = BulkLoader.overClient(client, KEYS);
       Reading.Generator executeAll = _ -> load(overClient, next.getAndAdd(keys), keys);
-      turns.warmUp(large, "executeAll", 0, executeAll);
-      turns.measure(
+      runner.warmUp(large, "executeAll", 0, executeAll);
+      runner.measure(
           Experiment.LOADING,
           4,
           List.of(
-              new Entrant(Subject.SINGLE_WRITES, small, singles::writes),
-              new Entrant(
+              new Candidate(Subject.SINGLE_WRITES, small, singles::writes),
+              new Candidate(
                   Subject.HTTP_BATCHES, large, _ -> load(overHttp, next.getAndAdd(keys), keys)),
-              new Entrant(Subject.EXECUTE_ALL, large, executeAll),
-              new Entrant(
+              new Candidate(Subject.EXECUTE_ALL, large, executeAll),
+              new Candidate(
                   Subject.IMPORT, large, _ -> importFile(large, next.getAndAdd(keys), keys))));
     }
   }
 
-  private Deployment loaded(Kind kind, int keys) throws IOException, InterruptedException {
+  private Deployment preloadedCluster(Kind kind, int keys)
+      throws IOException, InterruptedException {
     Deployment cluster = testbed.get(kind);
-    turns.warmUp(
+    runner.warmUp(
         cluster,
         "loading",
         0,
@@ -93,7 +94,7 @@ record DataParts(Testbed testbed, Turns turns, Scale scale) {
     return cluster;
   }
 
-  private Wrk forms(Deployment cluster, int keys) {
+  private Wrk formLoad(Deployment cluster, int keys) {
     return new Wrk(
         cluster.processes, cluster.address(), Wrk.FORM, scale.count(keys), KEYS.valueBytes());
   }
@@ -114,9 +115,9 @@ record DataParts(Testbed testbed, Turns turns, Scale scale) {
     }
     List<String> command =
         testbed.environment.flotilla(
-            "import", "--partial", file.toString(), "--cluster=" + cluster.data());
+            "import", "--partial", file.toString(), "--cluster=" + cluster.dataDirectory());
     long startNanos = System.nanoTime();
-    cluster.processes.run("import", command, Map.of(), IMPORT_LIMIT);
+    cluster.processes.run("import", command, Map.of(), IMPORT_TIMEOUT);
     return Reading.of(keys, startNanos, 0);
   }
 }

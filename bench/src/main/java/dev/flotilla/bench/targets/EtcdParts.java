@@ -5,8 +5,8 @@ import com.google.protobuf.MessageLite;
 import dev.flotilla.bench.bulk.BulkKeys;
 import dev.flotilla.bench.client.EtcdDrivers;
 import dev.flotilla.bench.client.FlotillaDrivers;
+import dev.flotilla.bench.client.LocalLoadClient.LoadCase;
 import dev.flotilla.bench.client.Reading;
-import dev.flotilla.bench.client.Trial.Cell;
 import dev.flotilla.bench.load.Mix;
 import dev.flotilla.bench.report.Experiment;
 import dev.flotilla.bench.report.Sample;
@@ -15,8 +15,8 @@ import dev.flotilla.bench.testbed.Deployment;
 import dev.flotilla.bench.testbed.Scale;
 import dev.flotilla.bench.testbed.Testbed;
 import dev.flotilla.bench.testbed.Testbed.Kind;
-import dev.flotilla.bench.testbed.Turns;
-import dev.flotilla.bench.testbed.Turns.Entrant;
+import dev.flotilla.bench.testbed.TrialRunner;
+import dev.flotilla.bench.testbed.TrialRunner.Candidate;
 import dev.flotilla.proto.mvcc.v1.PutRequest;
 import dev.flotilla.proto.mvcc.v1.RangeRequest;
 import java.io.IOException;
@@ -31,7 +31,7 @@ import java.util.stream.Stream;
  * @param kubeApiServer the path of the {@code kube-apiserver} executable
  */
 record EtcdParts(
-    Testbed testbed, Turns turns, JavaClients clients, Scale scale, String kubeApiServer) {
+    Testbed testbed, TrialRunner turns, JavaClients clients, Scale scale, String kubeApiServer) {
   // The names of warm-ups that several parts share. Each runs only once per cluster.
   static final String HTTP_WRITES = "HTTP writes";
   static final String HTTP_READS = "HTTP reads";
@@ -44,7 +44,7 @@ record EtcdParts(
           .setValue(ByteString.copyFromUtf8(new BulkKeys(Scale.VALUE_BYTES).value(0)))
           .build();
 
-  void http() throws IOException, InterruptedException {
+  void measureHttp() throws IOException, InterruptedException {
     Deployment flotilla = testbed.get(Kind.FLOTILLA);
     Deployment etcd = testbed.get(Kind.ETCD);
     turns.warmUp(
@@ -61,8 +61,8 @@ record EtcdParts(
             Experiment.HTTP_WRITES,
             4,
             List.of(
-                new Entrant(Subject.FLOTILLA, flotilla, forms::writes),
-                new Entrant(Subject.ETCD, etcd, json::writes)));
+                new Candidate(Subject.FLOTILLA, flotilla, forms::writes),
+                new Candidate(Subject.ETCD, etcd, json::writes)));
     turns.warmUp(flotilla, HTTP_READS, 15, forms::checkedReads);
     turns.warmUp(flotilla, "checked reads", 2, forms::checkedReads);
     turns.warmUp(etcd, "checked reads", 1, json::checkedReads);
@@ -70,8 +70,8 @@ record EtcdParts(
         Experiment.HTTP_READS,
         4,
         List.of(
-            new Entrant(Subject.FLOTILLA, flotilla, forms::reads),
-            new Entrant(Subject.ETCD, etcd, json::reads)));
+            new Candidate(Subject.FLOTILLA, flotilla, forms::reads),
+            new Candidate(Subject.ETCD, etcd, json::reads)));
 
     double[] rates =
         writes.stream()
@@ -79,7 +79,7 @@ record EtcdParts(
             .mapToDouble(Sample::perSecond)
             .sorted()
             .toArray();
-    double half = rates[rates.length / 2] / 2;
+    double halfEtcdRate = rates[rates.length / 2] / 2;
     // Warm up at the full rate, so that the load generator's own code is JIT-compiled.
     turns.warmUp(
         flotilla, "the form driver", 4, clients.load(Kind.FLOTILLA, FlotillaDrivers.FORM, Mix.SET));
@@ -88,17 +88,20 @@ record EtcdParts(
         Experiment.OPEN_LOOP,
         7,
         List.of(
-            new Entrant(
-                Subject.FLOTILLA, flotilla, openLoop(Kind.FLOTILLA, FlotillaDrivers.FORM, half)),
-            new Entrant(Subject.ETCD, etcd, openLoop(Kind.ETCD, EtcdDrivers.JSON, half))));
+            new Candidate(
+                Subject.FLOTILLA,
+                flotilla,
+                openLoop(Kind.FLOTILLA, FlotillaDrivers.FORM, halfEtcdRate)),
+            new Candidate(
+                Subject.ETCD, etcd, openLoop(Kind.ETCD, EtcdDrivers.JSON, halfEtcdRate))));
   }
 
   private Reading.Generator openLoop(Kind kind, String clientType, double rate)
       throws IOException, InterruptedException {
-    return clients.load(kind, new Cell(clientType, Mix.SET, Scale.CLIENTS), rate, 1);
+    return clients.load(kind, new LoadCase(clientType, Mix.SET, Scale.CLIENTS), rate, 1);
   }
 
-  void grpc() throws IOException, InterruptedException {
+  void measureGrpc() throws IOException, InterruptedException {
     warmUpPuts();
     measureCalls(Experiment.GRPC_PUTS, "Put", PUT, 4);
     RangeRequest range = RangeRequest.newBuilder().setKey(KEY).build();
@@ -107,37 +110,38 @@ record EtcdParts(
         flotilla,
         "ranges",
         12,
-        H2load.grpc(flotilla.processes, flotilla.etcdPort(), "Range", range, 0)::forSeconds);
+        H2load.grpc(flotilla.processes, flotilla.etcdAddress(), "Range", range, 0)::forSeconds);
     measureCalls(Experiment.GRPC_RANGES, "Range", range, Scale.VALUE_BYTES);
   }
 
   private void warmUpPuts() throws IOException, InterruptedException {
     Deployment flotilla = testbed.get(Kind.FLOTILLA);
-    int seconds = flotilla.done.contains(HTTP_WRITES) ? 30 : 90;
+    int seconds = flotilla.completedWarmUps.contains(HTTP_WRITES) ? 30 : 90;
     turns.warmUp(
         flotilla,
         "puts",
         seconds,
-        H2load.grpc(flotilla.processes, flotilla.etcdPort(), "Put", PUT, 0)::forSeconds);
+        H2load.grpc(flotilla.processes, flotilla.etcdAddress(), "Put", PUT, 0)::forSeconds);
   }
 
   private void measureCalls(
-      Experiment experiment, String method, MessageLite request, int answerBytes)
+      Experiment experiment, String method, MessageLite request, int minResponseBytes)
       throws IOException, InterruptedException {
     Deployment flotilla = testbed.get(Kind.FLOTILLA);
     Deployment etcd = testbed.get(Kind.ETCD);
-    H2load ours =
-        H2load.grpc(flotilla.processes, flotilla.etcdPort(), method, request, answerBytes);
-    H2load theirs = H2load.grpc(etcd.processes, etcd.etcdLeader(), method, request, answerBytes);
+    H2load flotillaLoad =
+        H2load.grpc(flotilla.processes, flotilla.etcdAddress(), method, request, minResponseBytes);
+    H2load etcdLoad =
+        H2load.grpc(etcd.processes, etcd.etcdLeader(), method, request, minResponseBytes);
     turns.measure(
         experiment,
         4,
         List.of(
-            new Entrant(Subject.FLOTILLA, flotilla, ours::forSeconds),
-            new Entrant(Subject.ETCD, etcd, theirs::forSeconds)));
+            new Candidate(Subject.FLOTILLA, flotilla, flotillaLoad::forSeconds),
+            new Candidate(Subject.ETCD, etcd, etcdLoad::forSeconds)));
   }
 
-  void kubernetes() throws IOException, InterruptedException {
+  void measureKubernetes() throws IOException, InterruptedException {
     warmUpPuts();
     Deployment flotilla = testbed.get(Kind.FLOTILLA);
     Deployment etcd = testbed.get(Kind.ETCD);
@@ -145,8 +149,9 @@ record EtcdParts(
         Experiment.KUBERNETES,
         2,
         List.of(
-            creates(Subject.FLOTILLA, Kind.KUBERNETES_ON_FLOTILLA, flotilla, flotilla.etcdPort()),
-            creates(Subject.ETCD, Kind.KUBERNETES_ON_ETCD, etcd, etcd.etcdLeader())));
+            kubernetesCandidate(
+                Subject.FLOTILLA, Kind.KUBERNETES_ON_FLOTILLA, flotilla, flotilla.etcdAddress()),
+            kubernetesCandidate(Subject.ETCD, Kind.KUBERNETES_ON_ETCD, etcd, etcd.etcdLeader())));
   }
 
   /**
@@ -154,13 +159,14 @@ record EtcdParts(
    * The warm-up has a fixed number of requests, so that both stores hold the same number of
    * objects.
    */
-  private Entrant creates(Subject subject, Kind kind, Deployment store, String address)
+  private Candidate kubernetesCandidate(
+      Subject subject, Kind kind, Deployment store, String address)
       throws IOException, InterruptedException {
     Deployment server =
         testbed.start(kind, new KubernetesStarter(kubeApiServer, address, kind.portOffset));
-    H2load creates = KubernetesStarter.creates(server);
+    H2load creates = KubernetesStarter.configMapLoad(server);
     turns.warmUp(server, "creates", 0, _ -> creates.forRequests(scale.count(3 * CREATES)));
     List<Long> pids = Stream.concat(store.pids().stream(), server.pids().stream()).toList();
-    return new Entrant(subject, "", pids, _ -> creates.forRequests(scale.count(CREATES)));
+    return new Candidate(subject, "", pids, _ -> creates.forRequests(scale.count(CREATES)));
   }
 }

@@ -20,10 +20,10 @@ import java.util.regex.Pattern;
  * separate connection.
  *
  * @param arguments the {@code h2load} arguments for the headers, the body file and the URL
- * @param minAnswerBytes the minimum body size of a successful response
+ * @param minResponseBytes the minimum body size of a successful response
  */
-record H2load(Processes processes, List<String> arguments, int minAnswerBytes) {
-  private static final Duration LIMIT = Duration.ofMinutes(2);
+record H2load(Processes processes, List<String> arguments, int minResponseBytes) {
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final int GRPC_PREFIX_BYTES = 5;
   private static final Pattern RESULT =
       Pattern.compile(
@@ -33,10 +33,10 @@ record H2load(Processes processes, List<String> arguments, int minAnswerBytes) {
   /**
    * Returns a load that calls a method of etcd's KV service.
    *
-   * @param answerBytes the minimum message size of a successful response
+   * @param responseBytes the minimum message size of a successful response
    */
   static H2load grpc(
-      Processes processes, String address, String method, MessageLite request, int answerBytes)
+      Processes processes, String address, String method, MessageLite request, int responseBytes)
       throws IOException {
     byte[] message = request.toByteArray();
     Path body = processes.directory().resolve(method + ".bin");
@@ -54,7 +54,7 @@ record H2load(Processes processes, List<String> arguments, int minAnswerBytes) {
             "--header=te: trailers",
             "--data=" + body,
             "http://" + address + "/etcdserverpb.KV/" + method),
-        GRPC_PREFIX_BYTES + answerBytes);
+        GRPC_PREFIX_BYTES + responseBytes);
   }
 
   Reading forSeconds(int seconds) throws IOException, InterruptedException {
@@ -70,14 +70,14 @@ record H2load(Processes processes, List<String> arguments, int minAnswerBytes) {
         new ArrayList<>(
             List.of("h2load", "--clients=" + clients, "--max-concurrent-streams=1", amount));
     command.addAll(arguments);
-    return parse(processes.run("h2load", command, Map.of(), LIMIT), minAnswerBytes);
+    return parse(processes.run("h2load", command, Map.of(), TIMEOUT), minResponseBytes);
   }
 
   /**
    * Parses the output of {@code h2load}. A gRPC error also has HTTP status 200 but no body, so
    * errors are inferred from the number of bytes received.
    */
-  static Reading parse(String output, int minAnswerBytes) throws IOException {
+  static Reading parse(String output, int minResponseBytes) throws IOException {
     Matcher result = RESULT.matcher(output);
     if (!result.find()) {
       throw new IOException("h2load has printed no result: " + output);
@@ -89,14 +89,14 @@ record H2load(Processes processes, List<String> arguments, int minAnswerBytes) {
           default -> 1;
         };
     double seconds = Double.parseDouble(result.group(1)) * unit;
-    long answered = Long.parseLong(result.group(3));
-    long succeeded = Math.min(answered, Long.parseLong(result.group(5)) / minAnswerBytes);
+    long responses = Long.parseLong(result.group(3));
+    long succeeded = Math.min(responses, Long.parseLong(result.group(5)) / minResponseBytes);
     return new Reading(
         succeeded / seconds,
         seconds,
         0,
         0,
         0,
-        Long.parseLong(result.group(4)) + answered - succeeded);
+        Long.parseLong(result.group(4)) + responses - succeeded);
   }
 }

@@ -2,9 +2,9 @@ package dev.flotilla.bench.targets;
 
 import dev.flotilla.bench.client.EtcdDrivers;
 import dev.flotilla.bench.client.FlotillaDrivers;
+import dev.flotilla.bench.client.LoadClient;
+import dev.flotilla.bench.client.LocalLoadClient;
 import dev.flotilla.bench.client.Reading;
-import dev.flotilla.bench.client.Trial;
-import dev.flotilla.bench.client.TurnClient;
 import dev.flotilla.bench.load.Mix;
 import dev.flotilla.bench.server.PlainServers;
 import dev.flotilla.bench.testbed.Deployment;
@@ -25,11 +25,11 @@ record JavaClients(Testbed testbed, Scale scale) {
   private static final double SEPARATE_LEAD_IN_SECONDS = 1.5;
 
   /** Returns a closed-loop load with the default number of clients. */
-  Reading.Generator load(Kind kind, String clientType, Mix work)
+  Reading.Generator load(Kind kind, String clientType, Mix mix)
       throws IOException, InterruptedException {
     return load(
         kind,
-        new Trial.Cell(clientType, work, Scale.CLIENTS),
+        new LocalLoadClient.LoadCase(clientType, mix, Scale.CLIENTS),
         0,
         clientType.endsWith("separate") ? SEPARATE_LEAD_IN_SECONDS : LEAD_IN_SECONDS);
   }
@@ -38,25 +38,28 @@ record JavaClients(Testbed testbed, Scale scale) {
    * Returns a load that is open-loop if the rate is positive, and closed-loop otherwise. The first
    * run on a system preloads all keys.
    */
-  Reading.Generator load(Kind kind, Trial.Cell cell, double rate, double leadInSeconds)
+  Reading.Generator load(
+      Kind kind, LocalLoadClient.LoadCase loadCase, double rate, double leadInSeconds)
       throws IOException, InterruptedException {
-    TurnClient client = client(kind);
-    return seconds -> client.take(new TurnClient.Turn(cell, rate, leadInSeconds, seconds));
+    LoadClient client = client(kind);
+    return seconds ->
+        client.runTrial(new LoadClient.TrialSpec(loadCase, rate, leadInSeconds, seconds));
   }
 
-  private TurnClient client(Kind kind) throws IOException, InterruptedException {
+  private LoadClient client(Kind kind) throws IOException, InterruptedException {
     Deployment system = testbed.get(kind);
     int keys = scale.count(Scale.KEYS);
     if (system.client == null) {
       system.client =
           switch (kind) {
             case RHEAKV ->
-                testbed.client(
+                testbed.startClient(
                     system,
                     PlainServers.Java.RHEAKV.clientClassPath(testbed.environment),
-                    system.plan(RHEAKV_DRIVERS, keys));
-            case ETCD -> Trial.of(system.plan(EtcdDrivers.class.getName(), keys));
-            default -> Trial.of(system.plan(FlotillaDrivers.class.getName(), keys));
+                    system.clientConfig(RHEAKV_DRIVERS, keys));
+            case ETCD -> LocalLoadClient.of(system.clientConfig(EtcdDrivers.class.getName(), keys));
+            default ->
+                LocalLoadClient.of(system.clientConfig(FlotillaDrivers.class.getName(), keys));
           };
     }
     return system.client;

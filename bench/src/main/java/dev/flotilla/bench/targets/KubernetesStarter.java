@@ -26,7 +26,7 @@ import java.util.UUID;
 record KubernetesStarter(String program, String store, int portOffset) implements Starter {
   private static final String TOKEN = UUID.randomUUID().toString();
   private static final String NAMESPACE = "/api/v1/namespaces/default";
-  private static final Duration START_LIMIT = Duration.ofSeconds(90);
+  private static final Duration START_TIMEOUT = Duration.ofSeconds(90);
   private static final long POLL_MILLIS = 300;
 
   @Override
@@ -43,10 +43,10 @@ record KubernetesStarter(String program, String store, int portOffset) implement
       throws IOException, InterruptedException {
     int port = environment.basePort() + portOffset;
     String address = Loopback.addresses(port, 1).getFirst();
-    Path folder = processes.directory();
-    Path key = Files.writeString(folder.resolve("accounts.key"), privateKey());
+    Path directory = processes.directory();
+    Path key = Files.writeString(directory.resolve("accounts.key"), privateKey());
     Path tokens =
-        Files.writeString(folder.resolve("tokens.csv"), TOKEN + ",admin,admin,system:masters\n");
+        Files.writeString(directory.resolve("tokens.csv"), TOKEN + ",admin,admin,system:masters\n");
     Process server =
         processes.start(
             "kube-apiserver",
@@ -57,7 +57,7 @@ record KubernetesStarter(String program, String store, int portOffset) implement
                 "--advertise-address=127.0.0.1",
                 "--secure-port=" + port,
                 "--endpoint-reconciler-type=none",
-                "--cert-dir=" + folder,
+                "--cert-dir=" + directory,
                 "--token-auth-file=" + tokens,
                 "--service-account-issuer=https://" + address,
                 "--service-account-key-file=" + key,
@@ -69,7 +69,7 @@ record KubernetesStarter(String program, String store, int portOffset) implement
           new H2load(processes, List.of(authorization(), "https://" + address + path), 1);
       Await.until(
           "kube-apiserver serves " + path,
-          START_LIMIT,
+          START_TIMEOUT,
           () -> {
             if (server.waitFor(Duration.ofMillis(POLL_MILLIS))) {
               throw new IOException("kube-apiserver has ended");
@@ -81,7 +81,7 @@ record KubernetesStarter(String program, String store, int portOffset) implement
   }
 
   /** Returns a load that creates ConfigMaps, each with one value and a server-generated name. */
-  static H2load creates(Deployment server) throws IOException {
+  static H2load configMapLoad(Deployment server) throws IOException {
     Path body =
         Files.writeString(
             server.processes.directory().resolve("map.json"),

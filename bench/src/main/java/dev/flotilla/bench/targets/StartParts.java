@@ -10,8 +10,8 @@ import dev.flotilla.bench.testbed.Deployment;
 import dev.flotilla.bench.testbed.Scale;
 import dev.flotilla.bench.testbed.Testbed;
 import dev.flotilla.bench.testbed.Testbed.Kind;
-import dev.flotilla.bench.testbed.Turns;
-import dev.flotilla.bench.testbed.Turns.Entrant;
+import dev.flotilla.bench.testbed.TrialRunner;
+import dev.flotilla.bench.testbed.TrialRunner.Candidate;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -25,41 +25,42 @@ import tools.jackson.databind.JsonNode;
  *
  * @param turns runs the measurements, one system at a time, and stores the results
  */
-public record StartParts(Testbed testbed, Turns turns, Scale scale) {
-  private static final Duration LIMIT = Duration.ofMinutes(1);
+public record StartParts(Testbed testbed, TrialRunner turns, Scale scale) {
+  private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
   /**
    * Repeatedly kills the leader, measures the time until a write succeeds, and restarts the killed
    * node.
    */
-  public void failover() throws IOException, InterruptedException {
+  public void measureFailover() throws IOException, InterruptedException {
     Deployment cluster = testbed.get(Kind.FLOTILLA);
     List<Sample> samples = new ArrayList<>();
-    turns.repeat(
+    turns.runRounds(
         scale.rounds() + 2,
-        kill -> {
+        round -> {
           awaitWrite(cluster);
           JsonNode leader = leader(cluster);
           samples.add(
-              turns.take(
+              turns.runTrial(
                   Experiment.FAILOVER,
-                  kill,
+                  round,
                   0,
-                  new Entrant(Subject.FLOTILLA, "", List.of(), _ -> kill(cluster, leader))));
+                  new Candidate(
+                      Subject.FLOTILLA, "", List.of(), _ -> killAndAwaitWrite(cluster, leader))));
           String name = leader.path("name").asString();
           cluster.processes.start(
               name,
-              testbed.environment.flotilla("node", name, "--cluster=" + cluster.data()),
-              testbed.variables());
+              testbed.environment.flotilla("node", name, "--cluster=" + cluster.dataDirectory()),
+              testbed.serverVariables());
           Await.until(
-              name + " is ready", LIMIT, () -> LocalHttp.isReady(leader.path("http").asString()));
+              name + " is ready", TIMEOUT, () -> LocalHttp.isReady(leader.path("http").asString()));
         });
     turns.store(Experiment.FAILOVER, samples);
   }
 
   /** Returns the leader's entry in the cluster's process list. */
   private static JsonNode leader(Deployment cluster) throws IOException, InterruptedException {
-    for (JsonNode node : cluster.clusterFile().path("nodes")) {
+    for (JsonNode node : cluster.processList().path("nodes")) {
       JsonNode replica = LocalHttp.replicaStatus(node.path("http").asString());
       if (replica.path("state").asString("").equalsIgnoreCase("leader")) {
         return node;
@@ -68,7 +69,7 @@ public record StartParts(Testbed testbed, Turns turns, Scale scale) {
     throw new IOException("no node leads g1");
   }
 
-  private static Reading kill(Deployment cluster, JsonNode node)
+  private static Reading killAndAwaitWrite(Deployment cluster, JsonNode node)
       throws IOException, InterruptedException {
     ProcessHandle process =
         ProcessHandle.current()
@@ -85,7 +86,7 @@ public record StartParts(Testbed testbed, Turns turns, Scale scale) {
   private static void awaitWrite(Deployment cluster) throws IOException, InterruptedException {
     Await.until(
         "a write succeeds",
-        LIMIT,
+        TIMEOUT,
         () ->
             LocalHttp.send("PUT", cluster.address(), "/v1/kv/failover", "1").statusCode() / 100
                 == 2);
@@ -95,9 +96,9 @@ public record StartParts(Testbed testbed, Turns turns, Scale scale) {
    * Measures the first ten seconds of writes to new Flotilla and etcd clusters. Only one cluster
    * exists at a time.
    */
-  void start() throws IOException, InterruptedException {
+  void measureColdStart() throws IOException, InterruptedException {
     List<Sample> samples = new ArrayList<>();
-    turns.rotate(
+    turns.runRoundRobin(
         List.of(Subject.FLOTILLA, Subject.ETCD),
         (round, subject) -> {
           boolean isEtcd = subject == Subject.ETCD;
@@ -110,8 +111,11 @@ public record StartParts(Testbed testbed, Turns turns, Scale scale) {
                   Scale.KEYS,
                   Scale.VALUE_BYTES);
           samples.add(
-              turns.take(
-                  Experiment.FIRST_SECONDS, round, 10, new Entrant(subject, cluster, wrk::writes)));
+              turns.runTrial(
+                  Experiment.FIRST_SECONDS,
+                  round,
+                  10,
+                  new Candidate(subject, cluster, wrk::writes)));
           testbed.keepOnly(Set.of());
         });
     turns.store(Experiment.FIRST_SECONDS, samples);

@@ -4,8 +4,8 @@ import static dev.flotilla.bench.client.FlotillaDrivers.STREAM;
 
 import dev.flotilla.bench.client.EtcdDrivers;
 import dev.flotilla.bench.client.FlotillaDrivers;
+import dev.flotilla.bench.client.LocalLoadClient.LoadCase;
 import dev.flotilla.bench.client.Reading;
-import dev.flotilla.bench.client.Trial.Cell;
 import dev.flotilla.bench.load.Mix;
 import dev.flotilla.bench.report.Experiment;
 import dev.flotilla.bench.report.Sample;
@@ -14,8 +14,8 @@ import dev.flotilla.bench.testbed.Deployment;
 import dev.flotilla.bench.testbed.Scale;
 import dev.flotilla.bench.testbed.Testbed;
 import dev.flotilla.bench.testbed.Testbed.Kind;
-import dev.flotilla.bench.testbed.Turns;
-import dev.flotilla.bench.testbed.Turns.Entrant;
+import dev.flotilla.bench.testbed.TrialRunner;
+import dev.flotilla.bench.testbed.TrialRunner.Candidate;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,7 +24,7 @@ import java.util.List;
  * The benchmark parts that use the Java client's native gRPC stream. They compare many groups with
  * one, this build with a baseline commit, and Flotilla with etcd and RheaKV.
  */
-record StreamParts(Testbed testbed, Turns turns, JavaClients clients, Scale scale) {
+record StreamParts(Testbed testbed, TrialRunner runner, JavaClients clients, Scale scale) {
 
   /**
    * A compared system.
@@ -33,61 +33,63 @@ record StreamParts(Testbed testbed, Turns turns, JavaClients clients, Scale scal
    *     connection
    * @param separate the name of the client type that uses one connection per client
    */
-  private record Rival(Subject subject, Kind kind, String shared, String separate) {}
+  private record Competitor(Subject subject, Kind kind, String shared, String separate) {}
 
-  private static final List<Rival> RIVALS =
+  private static final List<Competitor> COMPETITORS =
       List.of(
-          new Rival(Subject.FLOTILLA, Kind.FLOTILLA, STREAM, FlotillaDrivers.STREAM_SEPARATE),
-          new Rival(Subject.ETCD, Kind.ETCD, EtcdDrivers.SHARED, EtcdDrivers.SEPARATE),
-          new Rival(Subject.RHEAKV, Kind.RHEAKV, "batched", "separate"));
+          new Competitor(Subject.FLOTILLA, Kind.FLOTILLA, STREAM, FlotillaDrivers.STREAM_SEPARATE),
+          new Competitor(Subject.ETCD, Kind.ETCD, EtcdDrivers.SHARED, EtcdDrivers.SEPARATE),
+          new Competitor(Subject.RHEAKV, Kind.RHEAKV, "batched", "separate"));
 
-  void groups() throws IOException, InterruptedException {
+  void measureManyGroups() throws IOException, InterruptedException {
     warmUpFlotilla(Mix.SET);
     warmUp(Kind.MANY_GROUPS, STREAM, Mix.SET, 50);
     Deployment cluster = testbed.get(Kind.MANY_GROUPS);
-    Entrant one = entrant(Subject.ONE_GROUP, Kind.FLOTILLA, STREAM, Mix.SET);
-    Entrant many = entrant(Subject.MANY_GROUPS, Kind.MANY_GROUPS, STREAM, Mix.SET);
+    Candidate one = candidate(Subject.ONE_GROUP, Kind.FLOTILLA, STREAM, Mix.SET);
+    Candidate many = candidate(Subject.MANY_GROUPS, Kind.MANY_GROUPS, STREAM, Mix.SET);
     List<Sample> samples = new ArrayList<>();
     // Pause the cluster between its trials, because the heartbeats of so many groups would slow the
     // other clusters down.
     cluster.pause();
-    turns.rotate(
+    runner.runRoundRobin(
         List.of(many, one),
-        (round, entrant) -> {
-          boolean isMany = entrant.subject() == Subject.MANY_GROUPS;
+        (round, candidate) -> {
+          boolean isMany = candidate.subject() == Subject.MANY_GROUPS;
           if (isMany) {
             cluster.resume();
             many.generator().run(scale.seconds(2)); // Let the client discover the new leaders.
           }
-          samples.add(turns.take(Experiment.GROUP_WRITES, round, 4, entrant));
+          samples.add(runner.runTrial(Experiment.GROUP_WRITES, round, 4, candidate));
           if (isMany) {
             cluster.pause();
           }
         });
-    turns.store(Experiment.GROUP_WRITES, samples);
+    runner.store(Experiment.GROUP_WRITES, samples);
   }
 
-  void stream() throws IOException, InterruptedException {
-    Deployment today = testbed.get(Kind.FLOTILLA);
-    Deployment earlier = testbed.get(Kind.BASELINE);
-    OwnBench ours = new OwnBench(testbed.environment, "--protocol", today, scale);
-    OwnBench theirs = new OwnBench(testbed.sources(Kind.BASELINE), "--door", earlier, scale);
-    for (Mix work : List.of(Mix.SET, Mix.GET)) {
-      int seconds = work == Mix.SET ? 45 : 6;
-      boolean isWarm = today.done.contains(EtcdParts.HTTP_WRITES);
-      turns.warmUp(
-          today, "flotilla bench " + work.label(), isWarm ? 2 : seconds, ours.warmUp(work));
-      turns.warmUp(earlier, "flotilla bench " + work.label(), seconds, theirs.warmUp(work));
-      turns.measure(
-          work == Mix.SET ? Experiment.STREAM_WRITES : Experiment.STREAM_READS,
+  void measureAgainstBaseline() throws IOException, InterruptedException {
+    Deployment current = testbed.get(Kind.FLOTILLA);
+    Deployment baseline = testbed.get(Kind.BASELINE);
+    CheckoutLoadGenerator currentLoad =
+        new CheckoutLoadGenerator(testbed.environment, "--protocol", current, scale);
+    CheckoutLoadGenerator baselineLoad =
+        new CheckoutLoadGenerator(testbed.environmentFor(Kind.BASELINE), "--door", baseline, scale);
+    for (Mix mix : List.of(Mix.SET, Mix.GET)) {
+      int seconds = mix == Mix.SET ? 45 : 6;
+      boolean isWarm = current.completedWarmUps.contains(EtcdParts.HTTP_WRITES);
+      runner.warmUp(
+          current, "flotilla bench " + mix.label(), isWarm ? 2 : seconds, currentLoad.warmUp(mix));
+      runner.warmUp(baseline, "flotilla bench " + mix.label(), seconds, baselineLoad.warmUp(mix));
+      runner.measure(
+          mix == Mix.SET ? Experiment.STREAM_WRITES : Experiment.STREAM_READS,
           3,
           List.of(
-              new Entrant(Subject.FLOTILLA, today, ours.turn(work)),
-              new Entrant(Subject.BASELINE, earlier, theirs.turn(work))));
+              new Candidate(Subject.FLOTILLA, current, currentLoad.trial(mix)),
+              new Candidate(Subject.BASELINE, baseline, baselineLoad.trial(mix))));
     }
   }
 
-  void rivals() throws IOException, InterruptedException {
+  void measureCompetitors() throws IOException, InterruptedException {
     warmUpFlotilla(Mix.SET);
     warmUpFlotilla(Mix.GET);
     warmUp(Kind.RHEAKV, "batched", Mix.SET, 35);
@@ -102,46 +104,49 @@ record StreamParts(Testbed testbed, Turns turns, JavaClients clients, Scale scal
     compare(Experiment.SHARED_READS, true, Mix.GET);
     compare(Experiment.SEPARATE_WRITES, false, Mix.SET);
     compare(Experiment.SEPARATE_READS, false, Mix.GET);
-    List<Entrant> alone = new ArrayList<>();
-    for (Rival rival : RIVALS) {
+    List<Candidate> singleClient = new ArrayList<>();
+    for (Competitor competitor : COMPETITORS) {
       Reading.Generator load =
-          clients.load(rival.kind(), new Cell(rival.shared(), Mix.SET, 1), 0, 0.1);
-      alone.add(new Entrant(rival.subject(), testbed.get(rival.kind()), load));
+          clients.load(competitor.kind(), new LoadCase(competitor.shared(), Mix.SET, 1), 0, 0.1);
+      singleClient.add(new Candidate(competitor.subject(), testbed.get(competitor.kind()), load));
     }
-    turns.measure(Experiment.SINGLE_WRITE, 1, alone);
+    runner.measure(Experiment.SINGLE_WRITE, 1, singleClient);
   }
 
-  private void compare(Experiment experiment, boolean isShared, Mix work)
+  private void compare(Experiment experiment, boolean isShared, Mix mix)
       throws IOException, InterruptedException {
-    List<Entrant> entrants = new ArrayList<>();
-    for (Rival rival : RIVALS) {
-      entrants.add(
-          entrant(
-              rival.subject(), rival.kind(), isShared ? rival.shared() : rival.separate(), work));
+    List<Candidate> candidates = new ArrayList<>();
+    for (Competitor competitor : COMPETITORS) {
+      candidates.add(
+          candidate(
+              competitor.subject(),
+              competitor.kind(),
+              isShared ? competitor.shared() : competitor.separate(),
+              mix));
     }
-    turns.measure(experiment, 2, entrants);
+    runner.measure(experiment, 2, candidates);
   }
 
   /**
    * Warms up Flotilla. If the nodes have already served the HTTP benchmark, only the client is
    * cold, so a short warm-up suffices.
    */
-  private void warmUpFlotilla(Mix work) throws IOException, InterruptedException {
-    boolean isWarm = testbed.get(Kind.FLOTILLA).done.contains(EtcdParts.HTTP_WRITES);
-    warmUp(Kind.FLOTILLA, STREAM, work, work == Mix.GET || isWarm ? 12 : 55);
+  private void warmUpFlotilla(Mix mix) throws IOException, InterruptedException {
+    boolean isWarm = testbed.get(Kind.FLOTILLA).completedWarmUps.contains(EtcdParts.HTTP_WRITES);
+    warmUp(Kind.FLOTILLA, STREAM, mix, mix == Mix.GET || isWarm ? 12 : 55);
   }
 
-  private void warmUp(Kind kind, String clientType, Mix work, int seconds)
+  private void warmUp(Kind kind, String clientType, Mix mix, int seconds)
       throws IOException, InterruptedException {
-    turns.warmUp(
+    runner.warmUp(
         testbed.get(kind),
-        clientType + " " + work.label(),
+        clientType + " " + mix.label(),
         seconds,
-        clients.load(kind, clientType, work));
+        clients.load(kind, clientType, mix));
   }
 
-  private Entrant entrant(Subject subject, Kind kind, String clientType, Mix work)
+  private Candidate candidate(Subject subject, Kind kind, String clientType, Mix mix)
       throws IOException, InterruptedException {
-    return new Entrant(subject, testbed.get(kind), clients.load(kind, clientType, work));
+    return new Candidate(subject, testbed.get(kind), clients.load(kind, clientType, mix));
   }
 }

@@ -11,7 +11,7 @@ import dev.flotilla.bench.testbed.RunLog;
 import dev.flotilla.bench.testbed.Scale;
 import dev.flotilla.bench.testbed.Testbed;
 import dev.flotilla.bench.testbed.Testbed.Kind;
-import dev.flotilla.bench.testbed.Turns;
+import dev.flotilla.bench.testbed.TrialRunner;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -36,7 +36,7 @@ import picocli.CommandLine.Option;
       "It takes 35 to 60 minutes on two cores, and nothing else should run meanwhile. Each experiment is stored as soon as it is measured. Exit code 1 if a part has failed; a missed target is a result."
     })
 public final class TargetsBenchmark extends Benchmark {
-  private static final Duration LIMIT_PER_ROUND = Duration.ofMinutes(8);
+  private static final Duration TIMEOUT_PER_ROUND = Duration.ofMinutes(8);
 
   /**
    * The parts of the benchmark, in the order in which they run. The first part needs an empty
@@ -57,7 +57,7 @@ public final class TargetsBenchmark extends Benchmark {
     COST;
 
     /** Returns the running systems that this part reuses from earlier parts. */
-    Set<Kind> inherits() {
+    Set<Kind> reusedSystems() {
       return switch (this) {
         case SIZE, START, COST -> Set.of();
         case BATCHES -> Set.of(Kind.FLOTILLA, Kind.LARGE_DATA);
@@ -97,21 +97,21 @@ public final class TargetsBenchmark extends Benchmark {
   }
 
   @Override
-  protected Scale plan() {
+  protected Scale validateOptions() {
     require(rounds >= 3, "--rounds: a spread needs at least 3");
     return new Scale(quick ? 1 : rounds, quick);
   }
 
   @Override
   protected int measure(Builds builds) throws IOException, InterruptedException {
-    Scale scale = plan();
+    Scale scale = validateOptions();
     List<String> failed = new ArrayList<>();
     for (Part part : Part.values()) {
       if (isChosen(part)
           && !builds.run(
               RunLog.label(part),
-              LIMIT_PER_ROUND.multipliedBy(scale.rounds()),
-              (testbed, turns) -> run(part, testbed, turns, scale))) {
+              TIMEOUT_PER_ROUND.multipliedBy(scale.rounds()),
+              (testbed, runner) -> run(part, testbed, runner, scale))) {
         failed.add(RunLog.label(part));
       }
     }
@@ -128,31 +128,31 @@ public final class TargetsBenchmark extends Benchmark {
     return only.isEmpty() ? part != Part.COST : only.contains(part);
   }
 
-  private void run(Part part, Testbed testbed, Turns turns, Scale scale)
+  private void run(Part part, Testbed testbed, TrialRunner runner, Scale scale)
       throws IOException, InterruptedException {
-    testbed.keepOnly(part.inherits());
+    testbed.keepOnly(part.reusedSystems());
     JavaClients clients = new JavaClients(testbed, scale);
-    DataParts data = new DataParts(testbed, turns, scale);
-    StreamParts stream = new StreamParts(testbed, turns, clients, scale);
-    EtcdParts etcd = new EtcdParts(testbed, turns, clients, scale, workspace.kubeApiServer());
-    StartParts starts = new StartParts(testbed, turns, scale);
+    DataParts data = new DataParts(testbed, runner, scale);
+    StreamParts stream = new StreamParts(testbed, runner, clients, scale);
+    EtcdParts etcd = new EtcdParts(testbed, runner, clients, scale, workspace.kubeApiServer());
+    StartParts starts = new StartParts(testbed, runner, scale);
     switch (part) {
-      case SIZE -> data.size();
-      case BATCHES -> data.batches();
-      case GROUPS -> stream.groups();
-      case STREAM -> stream.stream();
-      case HTTP -> etcd.http();
-      case GRPC -> etcd.grpc();
-      case KUBERNETES -> etcd.kubernetes();
-      case RIVALS -> stream.rivals();
-      case FAILOVER -> starts.failover();
-      case START -> starts.start();
-      case COST -> new CostPart(testbed, turns, scale).cost();
+      case SIZE -> data.measureDataSize();
+      case BATCHES -> data.measureBulkLoading();
+      case GROUPS -> stream.measureManyGroups();
+      case STREAM -> stream.measureAgainstBaseline();
+      case HTTP -> etcd.measureHttp();
+      case GRPC -> etcd.measureGrpc();
+      case KUBERNETES -> etcd.measureKubernetes();
+      case RIVALS -> stream.measureCompetitors();
+      case FAILOVER -> starts.measureFailover();
+      case START -> starts.measureColdStart();
+      case COST -> new CostPart(testbed, runner, scale).measureCpuCost();
     }
   }
 
   @Override
-  protected Map<String, Starter> programs() {
+  protected Map<String, Starter> comparedSystems() {
     Map<String, Starter> programs = new TreeMap<>();
     if (!only.equals(List.of(Part.COST))) {
       programs.put("etcd", new PlainServers.Etcd());
@@ -167,12 +167,12 @@ public final class TargetsBenchmark extends Benchmark {
   }
 
   @Override
-  protected Path folder() {
+  protected Path resultsDirectory() {
     return workspace.root().resolve("bench/target/results/targets");
   }
 
   @Override
-  protected String remarks(StoredRun run) {
+  protected String reportAppendix(StoredRun run) {
     return TargetsPage.targets(run);
   }
 }

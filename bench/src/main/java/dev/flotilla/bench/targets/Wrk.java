@@ -44,7 +44,7 @@ public record Wrk(Processes processes, String address, String protocol, int keys
     return run("checked-reads", seconds);
   }
 
-  private Reading run(String work, int seconds) throws IOException, InterruptedException {
+  private Reading run(String workload, int seconds) throws IOException, InterruptedException {
     Path script = processes.directory().resolve(SCRIPT);
     try (InputStream text = Objects.requireNonNull(Wrk.class.getResourceAsStream(SCRIPT))) {
       Files.write(script, text.readAllBytes());
@@ -60,7 +60,7 @@ public record Wrk(Processes processes, String address, String protocol, int keys
             "http://" + address,
             "--",
             protocol,
-            work,
+            workload,
             Integer.toString(keys),
             Integer.toString(valueBytes),
             // Use a new seed, or this run would find the previous run's keys in the caches.

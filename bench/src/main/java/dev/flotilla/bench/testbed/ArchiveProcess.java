@@ -18,7 +18,7 @@ import java.util.Map;
 public record ArchiveProcess(
     Testbed testbed, Deployment cluster, Processes processes, Process process, Path target) {
   private static final String NAME = "service";
-  private static final Duration BACKUP_LIMIT = Duration.ofHours(2);
+  private static final Duration BACKUP_TIMEOUT = Duration.ofHours(2);
 
   /**
    * Starts the service, and waits until it has completed its first backup and is only archiving the
@@ -26,7 +26,7 @@ public record ArchiveProcess(
    */
   public static ArchiveProcess start(Testbed testbed, Deployment cluster)
       throws IOException, InterruptedException {
-    Processes processes = testbed.processes("archive");
+    Processes processes = testbed.newProcesses("archive");
     Path target = processes.directory().resolve("target");
     String spool = "--spool=" + processes.directory().resolve("spool");
     List<String> command = testbed.command(cluster, "backup", "run", target.toString(), spool);
@@ -37,7 +37,7 @@ public record ArchiveProcess(
         "backup run has a backup",
         () -> {
           service.requireAlive();
-          return Files.readString(processes.log(NAME)).contains("is complete");
+          return Files.readString(processes.logFile(NAME)).contains("is complete");
         });
     return service;
   }
@@ -52,7 +52,7 @@ public record ArchiveProcess(
   /** Stops the service, prints the gaps and failures that it logged, and deletes its backups. */
   public void stop() throws IOException, InterruptedException {
     processes.close();
-    Files.readAllLines(processes.log(NAME)).stream()
+    Files.readAllLines(processes.logFile(NAME)).stream()
         .filter(line -> line.contains("gap") || line.contains("failed"))
         .forEach(line -> testbed.log.print("%s", line));
     // Taking a one-off backup makes the nodes stop retaining their logs for the service.
@@ -60,7 +60,7 @@ public record ArchiveProcess(
         "backup",
         testbed.command(cluster, "backup", "create", target.toString()),
         Map.of(),
-        BACKUP_LIMIT);
+        BACKUP_TIMEOUT);
     testbed.discard(processes);
   }
 }

@@ -1,8 +1,8 @@
 package dev.flotilla.bench.testbed;
 
 import dev.flotilla.bench.report.ResultFiles;
+import dev.flotilla.bench.report.SampleTables;
 import dev.flotilla.bench.report.StoredRun;
-import dev.flotilla.bench.report.TurnsPage;
 import dev.flotilla.bench.server.BenchEnvironment;
 import dev.flotilla.bench.server.Machine;
 import dev.flotilla.bench.server.Starter;
@@ -38,12 +38,12 @@ public abstract class Benchmark implements Callable<Integer> {
   /**
    * The distance between the base ports of two builds, which exceeds the range that one build uses.
    */
-  private static final int OTHER_BUILD_PORTS = 500;
+  private static final int BUILD_PORT_STRIDE = 500;
 
   // The result files and log prefixes, for this build first and then for the --against builds.
-  private static final List<String> FILES =
+  private static final List<String> RESULT_FILES =
       List.of("results.jsonl", "against.jsonl", "against-2.jsonl");
-  private static final List<String> PREFIXES = List.of("this   ", "other  ", "third  ");
+  private static final List<String> LOG_PREFIXES = List.of("this   ", "other  ", "third  ");
 
   protected final BenchWorkspace workspace;
 
@@ -80,7 +80,7 @@ public abstract class Benchmark implements Callable<Integer> {
   }
 
   /** Validates the options, and returns the number of rounds and the scale of the run. */
-  protected abstract Scale plan();
+  protected abstract Scale validateOptions();
 
   /** Runs the benchmark and returns the exit code. */
   protected abstract int measure(Builds builds) throws IOException, InterruptedException;
@@ -88,13 +88,13 @@ public abstract class Benchmark implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     require(memoryMib() >= MIN_MEMORY_MIB, "--memory: at least " + MIN_MEMORY_MIB + "MiB");
-    require(others().size() < FILES.size(), "--against: at most twice");
-    for (Path other : others()) {
+    require(otherCheckouts().size() < RESULT_FILES.size(), "--against: at most twice");
+    for (Path other : otherCheckouts()) {
       require(
           Files.isExecutable(other.resolve("flotilla")),
           "--against: there is no checkout of Flotilla in " + other);
     }
-    Scale scale = plan();
+    Scale scale = validateOptions();
     require(scale.rounds() >= 1, "--rounds: at least 1");
     int exitCode = ExitCode.OK;
     if (!render) {
@@ -109,37 +109,38 @@ public abstract class Benchmark implements Callable<Integer> {
     return exitCode;
   }
 
-  private List<Path> others() {
+  private List<Path> otherCheckouts() {
     return against == null ? List.of() : against;
   }
 
   private List<Builds.Build> builds() throws IOException, InterruptedException {
     List<Path> checkouts = new ArrayList<>(List.of(workspace.root()));
-    for (Path other : others()) {
+    for (Path other : otherCheckouts()) {
       checkouts.add(other.toRealPath());
     }
     long startNanos = System.nanoTime();
     List<Builds.Build> builds = new ArrayList<>();
     for (int i = 0; i < checkouts.size(); i++) {
-      String prefix = against == null ? "" : PREFIXES.get(i);
+      String prefix = against == null ? "" : LOG_PREFIXES.get(i);
       RunLog log = new RunLog(spec.commandLine().getErr(), startNanos, prefix);
       BenchEnvironment environment =
           new BenchEnvironment(
-              workspace.root(), checkouts.get(i), basePort + i * OTHER_BUILD_PORTS);
+              workspace.root(), checkouts.get(i), basePort + i * BUILD_PORT_STRIDE);
       Testbed testbed = new Testbed(environment, workspace, memoryMib(), log);
-      Path file = Files.createDirectories(folder()).resolve(FILES.get(i));
-      builds.add(new Builds.Build(testbed, begin(testbed), results -> store(results, file)));
+      Path file = Files.createDirectories(resultsDirectory()).resolve(RESULT_FILES.get(i));
+      builds.add(
+          new Builds.Build(testbed, initialResults(testbed), results -> store(results, file)));
     }
-    for (String file : FILES) {
-      Files.deleteIfExists(folder().resolve(file));
+    for (String file : RESULT_FILES) {
+      Files.deleteIfExists(resultsDirectory().resolve(file));
     }
     return builds;
   }
 
   /** Returns a build's initial results, which describe the environment and have no samples yet. */
-  protected StoredRun begin(Testbed testbed) throws IOException, InterruptedException {
+  protected StoredRun initialResults(Testbed testbed) throws IOException, InterruptedException {
     Map<String, String> versions = new TreeMap<>();
-    for (Map.Entry<String, Starter> program : programs().entrySet()) {
+    for (Map.Entry<String, Starter> program : comparedSystems().entrySet()) {
       try {
         versions.put(program.getKey(), program.getValue().version(testbed.environment));
       } catch (IOException e) {
@@ -158,12 +159,12 @@ public abstract class Benchmark implements Callable<Integer> {
   }
 
   /** Returns the other systems whose versions are recorded in the results, by name. */
-  protected Map<String, Starter> programs() {
+  protected Map<String, Starter> comparedSystems() {
     return Map.of();
   }
 
   /** Returns the directory for the last run's results and report. */
-  protected Path folder() {
+  protected Path resultsDirectory() {
     return workspace.root().resolve("bench/target/results").resolve(spec.name());
   }
 
@@ -175,33 +176,33 @@ public abstract class Benchmark implements Callable<Integer> {
   protected void report() throws IOException {
     List<StoredRun> runs = new ArrayList<>();
     List<String> sections = new ArrayList<>();
-    for (String file : FILES) {
-      if (Files.exists(folder().resolve(file))) {
-        StoredRun run = ResultFiles.read(folder().resolve(file));
+    for (String file : RESULT_FILES) {
+      if (Files.exists(resultsDirectory().resolve(file))) {
+        StoredRun run = ResultFiles.read(resultsDirectory().resolve(file));
         runs.add(run);
-        sections.add(TurnsPage.section(run));
-        sections.add(remarks(run));
+        sections.add(SampleTables.section(run));
+        sections.add(reportAppendix(run));
       }
     }
     if (runs.isEmpty()) {
       if (render) {
-        throw new IOException("no results are stored in " + folder());
+        throw new IOException("no results are stored in " + resultsDirectory());
       }
       return;
     }
     for (int first = 0; first < runs.size(); first++) {
       for (StoredRun second : runs.subList(first + 1, runs.size())) {
-        sections.add(TurnsPage.comparison(runs.get(first), second));
+        sections.add(SampleTables.comparison(runs.get(first), second));
       }
     }
     String page =
         sections.stream().filter(section -> !section.isEmpty()).collect(Collectors.joining("\n"));
     print(page);
-    written(Files.writeString(folder().resolve("benchmarks.md"), page));
+    printReportPath(Files.writeString(resultsDirectory().resolve("benchmarks.md"), page));
   }
 
   /** Returns the Markdown to append after a build's tables in the report. */
-  protected String remarks(StoredRun run) {
+  protected String reportAppendix(StoredRun run) {
     return "";
   }
 
@@ -209,7 +210,7 @@ public abstract class Benchmark implements Callable<Integer> {
     spec.commandLine().getOut().println("\n" + page);
   }
 
-  protected final void written(Path page) {
+  protected final void printReportPath(Path page) {
     spec.commandLine().getErr().println("written: " + page);
   }
 

@@ -22,7 +22,7 @@ public final class Builds implements AutoCloseable {
 
   /** The body of a benchmark for one build, which need not know about other builds. */
   public interface Work {
-    void run(Testbed testbed, Turns turns) throws IOException, InterruptedException;
+    void run(Testbed testbed, TrialRunner runner) throws IOException, InterruptedException;
   }
 
   /** Persists a build's results whenever they change. */
@@ -42,7 +42,7 @@ public final class Builds implements AutoCloseable {
       this.store = store;
     }
 
-    void change(UnaryOperator<StoredRun> change) throws IOException {
+    void updateResults(UnaryOperator<StoredRun> change) throws IOException {
       results = change.apply(results);
       store.store(results);
     }
@@ -67,17 +67,17 @@ public final class Builds implements AutoCloseable {
   /**
    * Runs the work for all builds with a timeout, so that a hung system does not block later work.
    *
-   * @param limit the time allowed per build
+   * @param timeout the time allowed per build
    */
-  public boolean run(String name, Duration limit, Work work)
+  public boolean run(String name, Duration timeout, Work work)
       throws IOException, InterruptedException {
-    Baton baton = new Baton(all.size());
+    LockstepScheduler scheduler = new LockstepScheduler(all.size());
     List<Callable<Boolean>> tasks = new ArrayList<>();
     for (int i = 0; i < all.size(); i++) {
       int build = i;
-      tasks.add(() -> run(name, work, baton, build));
+      tasks.add(() -> run(name, work, scheduler, build));
     }
-    Duration total = limit.multipliedBy(all.size());
+    Duration total = timeout.multipliedBy(all.size());
     try (ExecutorService threads = Executors.newCachedThreadPool()) {
       List<Future<Boolean>> done = threads.invokeAll(tasks, total.toSeconds(), TimeUnit.SECONDS);
       if (done.stream().anyMatch(Future::isCancelled)) {
@@ -98,22 +98,23 @@ public final class Builds implements AutoCloseable {
     }
   }
 
-  private boolean run(String name, Work work, Baton baton, int index)
+  private boolean run(String name, Work work, LockstepScheduler scheduler, int index)
       throws IOException, InterruptedException {
     Build build = all.get(index);
     Testbed testbed = build.testbed;
     try {
-      baton.await(index);
+      scheduler.await(index);
       testbed.log.print("== %s", name);
-      work.run(testbed, new Turns(build, scale, this::systems, () -> baton.pass(index)));
+      work.run(
+          testbed, new TrialRunner(build, scale, this::systems, () -> scheduler.advance(index)));
       return true;
     } catch (IOException | RuntimeException e) {
       if (!testbed.isClosed()) {
-        testbed.log.print("%serror: %s has failed: %s", testbed.tails(), name, e);
+        testbed.log.print("%serror: %s has failed: %s", testbed.logTails(), name, e);
       }
       return false;
     } finally {
-      baton.finish(index);
+      scheduler.finish(index);
     }
   }
 

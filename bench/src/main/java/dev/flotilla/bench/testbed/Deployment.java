@@ -1,8 +1,8 @@
 package dev.flotilla.bench.testbed;
 
 import dev.flotilla.bench.client.EtcdDrivers;
-import dev.flotilla.bench.client.Trial;
-import dev.flotilla.bench.client.TurnClient;
+import dev.flotilla.bench.client.LoadClient;
+import dev.flotilla.bench.client.LocalLoadClient;
 import dev.flotilla.bench.server.Await;
 import dev.flotilla.bench.server.FlotillaStarter;
 import dev.flotilla.bench.server.LocalHttp;
@@ -24,22 +24,22 @@ import tools.jackson.databind.json.JsonMapper;
  * measured.
  */
 public final class Deployment {
-  private static final Duration ELECTION_LIMIT = Duration.ofMinutes(1);
+  private static final Duration ELECTION_TIMEOUT = Duration.ofMinutes(1);
 
   public final Processes processes;
   public final Starter.Servers servers;
 
   /** The names of the data loads and warm-ups that have already run on these servers. */
-  public final Set<String> done = new HashSet<>();
+  public final Set<String> completedWarmUps = new HashSet<>();
 
   /** The shared load generator, or null until its first user creates it. */
-  public @Nullable TurnClient client;
+  public @Nullable LoadClient client;
 
   private final Starter starter;
   private final RunLog log;
   private Starter.Recovery recovery = () -> true;
   private boolean paused;
-  private boolean unsettled;
+  private boolean recentlyPaused;
 
   Deployment(Processes processes, Starter starter, Starter.Servers servers, RunLog log) {
     this.processes = processes;
@@ -52,7 +52,7 @@ public final class Deployment {
     return servers.pids();
   }
 
-  public boolean isWhole() {
+  public boolean allProcessesAlive() {
     return pids().stream().allMatch(pid -> ProcessHandle.of(pid).isPresent());
   }
 
@@ -68,7 +68,7 @@ public final class Deployment {
     if (!paused) {
       recovery = starter.beforePause(servers);
       paused = true;
-      unsettled = true;
+      recentlyPaused = true;
       processes.pause();
     }
   }
@@ -78,15 +78,15 @@ public final class Deployment {
   }
 
   /** Returns whether the servers have been paused since the previous call. */
-  boolean takeUnsettled() {
-    boolean was = unsettled;
-    unsettled = false;
+  boolean getAndClearRecentlyPaused() {
+    boolean was = recentlyPaused;
+    recentlyPaused = false;
     return was;
   }
 
   /** Lets the suspended processes continue, without waiting until they are ready. */
-  public void proceed() throws IOException, InterruptedException {
-    processes.proceed();
+  public void unpause() throws IOException, InterruptedException {
+    processes.resume();
     paused = false;
   }
 
@@ -99,21 +99,21 @@ public final class Deployment {
 
   /** Resumes Flotilla's processes, and waits until every group has a leader again. */
   public void resume() throws IOException, InterruptedException {
-    proceed();
+    unpause();
     recover();
     for (String address : nodeAddresses()) {
-      Await.until(address + " is ready", ELECTION_LIMIT, () -> LocalHttp.isReady(address));
+      Await.until(address + " is ready", ELECTION_TIMEOUT, () -> LocalHttp.isReady(address));
     }
   }
 
   /** Sends a signal, such as STOP, to some of this system's processes. */
-  public void signal(String name, List<Long> some) throws IOException, InterruptedException {
-    processes.signal(name, some);
+  public void signal(String name, List<Long> pids) throws IOException, InterruptedException {
+    processes.signal(name, pids);
   }
 
   /** Returns the configuration of a load generator for these servers that preloads all keys. */
-  public Trial.Plan plan(String drivers, int keys) {
-    return new Trial.Plan(
+  public LocalLoadClient.Config clientConfig(String drivers, int keys) {
+    return new LocalLoadClient.Config(
         drivers, servers.cluster(), servers.addresses(), keys, Scale.VALUE_BYTES, true);
   }
 
@@ -123,18 +123,18 @@ public final class Deployment {
   }
 
   /** Returns Flotilla's data directory. */
-  public Path data() {
+  public Path dataDirectory() {
     return processes.directory().resolve(FlotillaStarter.DATA);
   }
 
   /** Reads {@code cluster.json}, in which Flotilla lists its processes and their addresses. */
-  public JsonNode clusterFile() throws IOException {
-    return JsonMapper.shared().readTree(Files.readString(data().resolve("cluster.json")));
+  public JsonNode processList() throws IOException {
+    return JsonMapper.shared().readTree(Files.readString(dataDirectory().resolve("cluster.json")));
   }
 
   /** Returns the HTTP host:port of each Flotilla node. */
   public List<String> nodeAddresses() throws IOException {
-    return clusterFile()
+    return processList()
         .path("nodes")
         .valueStream()
         .map(node -> node.path("http").asString())
@@ -142,15 +142,15 @@ public final class Deployment {
   }
 
   /** Returns the host:port of Flotilla's etcd API. */
-  public String etcdPort() throws IOException {
-    return clusterFile().path("balancer").required("etcd").asString();
+  public String etcdAddress() throws IOException {
+    return processList().path("balancer").required("etcd").asString();
   }
 
   /** Waits until etcd has a leader, and returns the leader's host:port. */
   public String etcdLeader() throws IOException, InterruptedException {
     Await.until(
         "etcd has a leader",
-        ELECTION_LIMIT,
+        ELECTION_TIMEOUT,
         () -> {
           try {
             return !EtcdDrivers.leader(servers.addresses()).isEmpty();

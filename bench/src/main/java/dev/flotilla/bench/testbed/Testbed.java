@@ -1,8 +1,8 @@
 package dev.flotilla.bench.testbed;
 
 import dev.flotilla.bench.client.FlotillaDrivers;
-import dev.flotilla.bench.client.Trial;
-import dev.flotilla.bench.client.TurnClient;
+import dev.flotilla.bench.client.LoadClient;
+import dev.flotilla.bench.client.LocalLoadClient;
 import dev.flotilla.bench.server.BenchEnvironment;
 import dev.flotilla.bench.server.ControlGroups;
 import dev.flotilla.bench.server.FlotillaStarter;
@@ -62,7 +62,7 @@ public final class Testbed implements AutoCloseable {
    * The cgroups that limit the processes' resources. The cgroups are removed after the testbed's
    * last process is killed.
    */
-  public final ControlGroups limits = new ControlGroups();
+  public final ControlGroups cgroups = new ControlGroups();
 
   private final BenchWorkspace workspace;
   private final int memoryMib;
@@ -80,8 +80,8 @@ public final class Testbed implements AutoCloseable {
   }
 
   public Deployment get(Kind kind) throws IOException, InterruptedException {
-    Deployment known = running.get(kind);
-    return known == null ? start(kind, starter(kind)) : known;
+    Deployment existing = running.get(kind);
+    return existing == null ? start(kind, starter(kind)) : existing;
   }
 
   private Starter starter(Kind kind) {
@@ -103,16 +103,16 @@ public final class Testbed implements AutoCloseable {
   }
 
   private Starter flotilla(Kind kind, String... options) {
-    return new FlotillaStarter(kind.portOffset, List.of(options), variables());
+    return new FlotillaStarter(kind.portOffset, List.of(options), serverVariables());
   }
 
   /** Runs {@code flotilla up} with the given options, with the balancer on the base port. */
-  public Deployment up(String... options) throws IOException, InterruptedException {
+  public Deployment startFlotilla(String... options) throws IOException, InterruptedException {
     return start(Kind.SERVERS, flotilla(Kind.SERVERS, options));
   }
 
   /** Returns the environment with the checkout from which the system runs. */
-  public BenchEnvironment sources(Kind kind) {
+  public BenchEnvironment environmentFor(Kind kind) {
     return kind == Kind.BASELINE
         ? new BenchEnvironment(environment.root(), workspace.baseline(), environment.basePort())
         : environment;
@@ -121,25 +121,25 @@ public final class Testbed implements AutoCloseable {
   /** Returns a {@code flotilla} command line that addresses the given cluster. */
   public List<String> command(Deployment cluster, String... arguments) {
     List<String> command = environment.flotilla(arguments);
-    command.add("--cluster=" + cluster.data());
+    command.add("--cluster=" + cluster.dataDirectory());
     return command;
   }
 
   /** Returns the environment variables for Flotilla's servers. */
-  public Map<String, String> variables() {
+  public Map<String, String> serverVariables() {
     return Map.of("FLOTILLA_MEMORY", memoryMib + "MiB");
   }
 
   public Deployment start(Kind kind, Starter starter) throws IOException, InterruptedException {
     log.print("starting %s", RunLog.label(kind));
-    Processes processes = processes(RunLog.label(kind));
+    Processes processes = newProcesses(RunLog.label(kind));
     try {
       Deployment deployment =
-          new Deployment(processes, starter, starter.start(sources(kind), processes), log);
+          new Deployment(processes, starter, starter.start(environmentFor(kind), processes), log);
       running.put(kind, deployment);
       return deployment;
     } catch (IOException | RuntimeException e) {
-      log.print("%s", processes.tails());
+      log.print("%s", processes.logTails());
       discard(processes);
       throw e;
     }
@@ -149,28 +149,28 @@ public final class Testbed implements AutoCloseable {
    * Starts a load generator process with the given class path. The process is killed together with
    * the system's servers.
    */
-  public TurnClient client(Deployment system, String classPath, Trial.Plan plan)
+  public LoadClient startClient(Deployment system, String classPath, LocalLoadClient.Config config)
       throws IOException {
     List<String> command = environment.clientJvm(classPath);
     command.addAll(
-        List.of(TurnClient.class.getName(), JsonMapper.shared().writeValueAsString(plan)));
-    return TurnClient.in(system.processes.startToRead("client", command));
+        List.of(LoadClient.class.getName(), JsonMapper.shared().writeValueAsString(config)));
+    return LoadClient.forProcess(system.processes.startPiped("client", command));
   }
 
   /**
    * Starts a load generator process that only writes to Flotilla, and therefore preloads no keys.
    */
-  public TurnClient writer(Deployment flotilla, int valueBytes) throws IOException {
+  public LoadClient startWriteClient(Deployment flotilla, int valueBytes) throws IOException {
     Starter.Servers servers = flotilla.servers;
     String drivers = FlotillaDrivers.class.getName();
-    Trial.Plan plan =
-        new Trial.Plan(
+    LocalLoadClient.Config config =
+        new LocalLoadClient.Config(
             drivers, servers.cluster(), servers.addresses(), Scale.KEYS, valueBytes, false);
-    return client(flotilla, environment.flotillaClassPath(), plan);
+    return startClient(flotilla, environment.flotillaClassPath(), config);
   }
 
   /** Returns a new process set with an empty working directory. */
-  public synchronized Processes processes(String name) throws IOException {
+  public synchronized Processes newProcesses(String name) throws IOException {
     if (closed) {
       throw new IOException("the run is shutting down");
     }
@@ -184,13 +184,13 @@ public final class Testbed implements AutoCloseable {
   /** Kills every system that is not listed or has lost a process, and deletes its data. */
   public void keepOnly(Set<Kind> wanted) throws IOException {
     for (Map.Entry<Kind, Deployment> each : List.copyOf(running.entrySet()).reversed()) {
-      if (!wanted.contains(each.getKey()) || !each.getValue().isWhole()) {
+      if (!wanted.contains(each.getKey()) || !each.getValue().allProcessesAlive()) {
         discard(each.getValue().processes);
         running.remove(each.getKey());
       }
     }
     if (started.isEmpty()) {
-      limits.close();
+      cgroups.close();
     }
   }
 
@@ -200,7 +200,7 @@ public final class Testbed implements AutoCloseable {
     for (Processes processes : started) {
       discard(processes);
     }
-    limits.close();
+    cgroups.close();
   }
 
   /** Kills the processes and deletes their directory. A graceful stop would only cost time. */
@@ -215,10 +215,10 @@ public final class Testbed implements AutoCloseable {
   }
 
   /** Returns the last lines of all logs. */
-  public String tails() throws IOException {
+  public String logTails() throws IOException {
     StringBuilder text = new StringBuilder();
     for (Processes processes : started) {
-      text.append(processes.tails());
+      text.append(processes.logTails());
     }
     return text.toString();
   }
@@ -240,7 +240,7 @@ public final class Testbed implements AutoCloseable {
     closed = true;
     killAll();
     try {
-      limits.close();
+      cgroups.close();
     } catch (IOException e) {
       log.print("warning: a control group is left: %s", String.valueOf(e.getMessage()));
     }

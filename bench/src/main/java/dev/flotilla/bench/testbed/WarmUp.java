@@ -20,7 +20,7 @@ record WarmUp(LongSupplier compilerNanos) {
    */
   private static final int SLICE_SECONDS = 12;
 
-  private static final int MAX_TIMES = 3;
+  private static final int MAX_EXTENSION_FACTOR = 3;
   private static final double QUIET_CORES = 0.2;
 
   /**
@@ -47,7 +47,9 @@ record WarmUp(LongSupplier compilerNanos) {
       Reading last = load.run(slice);
       double cores = (compilerNanos.getAsLong() - before) / 1e9 / last.seconds();
       total += last.seconds();
-      if (slice < SLICE_SECONDS || cores <= QUIET_CORES || planned + slice > MAX_TIMES * seconds) {
+      if (slice < SLICE_SECONDS
+          || cores <= QUIET_CORES
+          || planned + slice > MAX_EXTENSION_FACTOR * seconds) {
         return new Result(total, last.perSecond(), cores);
       }
     }

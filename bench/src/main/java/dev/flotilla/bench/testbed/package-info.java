@@ -1,9 +1,9 @@
 /**
  * The benchmark harness. A {@code Benchmark} has the common options, and runs its work once for
  * each Flotilla build under comparison. The work gets its systems from the build's {@code Testbed},
- * which starts and stops them, and passes them to a {@code Turns}, which measures them one at a
- * time and stores the samples. With several builds, a {@code Baton} interleaves them round by
- * round.
+ * which starts and stops them, and passes them to a {@code TrialRunner}, which measures them one at
+ * a time and stores the samples. With several builds, a {@code LockstepScheduler} interleaves them
+ * round by round.
  *
  * <p>Systems that are not being measured are paused. Pausing causes elections in Flotilla, so each
  * group's former leader is restored afterwards. A trial (one measured run of one system) of up to

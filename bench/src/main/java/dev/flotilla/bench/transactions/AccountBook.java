@@ -15,21 +15,21 @@ record AccountBook(List<String> names) {
    * The number of accounts per request, which is below etcd's limit of 128 operations per
    * transaction.
    */
-  static final int BATCH = 125;
+  static final int BATCH_SIZE = 125;
 
   /** The initial balance, which is high enough that no run can empty an account. */
-  static final long FIRST_BALANCE = 1_000_000_000;
+  static final long INITIAL_BALANCE = 1_000_000_000;
 
   static AccountBook of(String prefix, int count) {
     return new AccountBook(IntStream.range(0, count).mapToObj(i -> prefix + i).toList());
   }
 
   void createIn(AccountStore store) {
-    batches().forEach(batch -> store.create(batch, FIRST_BALANCE));
+    batches().forEach(batch -> store.create(batch, INITIAL_BALANCE));
   }
 
   /** Returns a transfer between two different random accounts. */
-  LoadOperation.Transfer transfer(SplittableRandom random) {
+  LoadOperation.Transfer randomTransfer(SplittableRandom random) {
     int from = random.nextInt(names.size());
     int to = (from + random.nextInt(1, names.size())) % names.size();
     return new LoadOperation.Transfer(
@@ -45,18 +45,18 @@ record AccountBook(List<String> names) {
     List<Long> balances =
         batches().stream().flatMap(batch -> store.balances(batch).stream()).toList();
     long total = balances.stream().mapToLong(Long::longValue).sum();
-    long expected = FIRST_BALANCE * names.size();
+    long expected = INITIAL_BALANCE * names.size();
     if (balances.size() != names.size() || total != expected) {
       throw new IOException(
           "%s accounts hold %s, but %s should hold %s"
               .formatted(balances.size(), total, names.size(), expected));
     }
-    if (balances.stream().allMatch(balance -> balance == FIRST_BALANCE)) {
+    if (balances.stream().allMatch(balance -> balance == INITIAL_BALANCE)) {
       throw new IOException("no transfer has changed an account");
     }
   }
 
   private List<List<String>> batches() {
-    return names.stream().gather(Gatherers.windowFixed(BATCH)).toList();
+    return names.stream().gather(Gatherers.windowFixed(BATCH_SIZE)).toList();
   }
 }

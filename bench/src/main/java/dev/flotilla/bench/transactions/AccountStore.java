@@ -8,7 +8,7 @@ import java.util.List;
  * blocking and thread-safe, and propagate the exceptions of the database's client library.
  */
 public interface AccountStore extends AutoCloseable {
-  /** Creates at most {@link AccountBook#BATCH} accounts. */
+  /** Creates at most {@link AccountBook#BATCH_SIZE} accounts. */
   void create(List<String> accounts, long balance);
 
   /**
@@ -19,7 +19,7 @@ public interface AccountStore extends AutoCloseable {
 
   /**
    * Returns the balances of the given accounts in any order, omitting missing accounts. At most
-   * {@link AccountBook#BATCH} accounts may be passed.
+   * {@link AccountBook#BATCH_SIZE} accounts may be passed.
    */
   List<Long> balances(List<String> accounts);
 

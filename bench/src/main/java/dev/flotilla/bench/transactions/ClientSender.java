@@ -15,16 +15,16 @@ import java.util.function.Function;
  * Sends each benchmark operation as one request of Flotilla's Java client. A transfer is sent as a
  * transaction of two atomic increments.
  */
-record ClientSender(FlotillaClient client) implements ClosedLoad.Sender {
+record ClientSender(FlotillaClient client) implements ClosedLoopLoad.Sender {
 
   @Override
-  public void send(LoadOperation operation, Consumer<CheckedAnswer> answer) {
+  public void send(LoadOperation operation, Consumer<CheckedAnswer> callback) {
     switch (operation) {
-      case LoadOperation.Set set -> submit(put(set), _ -> CheckedAnswer.OK, answer);
+      case LoadOperation.Set set -> submit(put(set), _ -> CheckedAnswer.OK, callback);
       case LoadOperation.Get get ->
-          submit(Request.get(get.key()), value -> check(get, value), answer);
+          submit(Request.get(get.key()), value -> check(get, value), callback);
       case LoadOperation.Both(LoadOperation.Set first, LoadOperation.Set second) ->
-          submit(Request.txn(put(first), put(second)), _ -> CheckedAnswer.OK, answer);
+          submit(Request.txn(put(first), put(second)), _ -> CheckedAnswer.OK, callback);
       case LoadOperation.Both(LoadOperation.Get first, LoadOperation.Get second) ->
           submit(
               Request.txn(Request.get(first.key()), Request.get(second.key())),
@@ -32,12 +32,12 @@ record ClientSender(FlotillaClient client) implements ClosedLoad.Sender {
                 CheckedAnswer checked = check(first, result.value(0));
                 return checked.failure() == null ? check(second, result.value(1)) : checked;
               },
-              answer);
+              callback);
       case LoadOperation.Transfer transfer ->
           submit(
               Request.txn(Request.add(transfer.key(), -1), Request.add(transfer.to(), 1)),
               _ -> CheckedAnswer.OK,
-              answer);
+              callback);
       default -> throw new IllegalArgumentException("no load here has " + operation);
     }
   }
@@ -53,7 +53,7 @@ record ClientSender(FlotillaClient client) implements ClosedLoad.Sender {
   }
 
   private <T> void submit(
-      Request<T> request, Function<T, CheckedAnswer> check, Consumer<CheckedAnswer> answer) {
+      Request<T> request, Function<T, CheckedAnswer> check, Consumer<CheckedAnswer> callback) {
     var unused =
         client
             .submit(request)
@@ -67,6 +67,6 @@ record ClientSender(FlotillaClient client) implements ClosedLoad.Sender {
                       CheckedAnswer.failed("UNKNOWN", Effect.UNKNOWN, unknown.message());
                 })
             .exceptionally(thrown -> CheckedAnswer.mismatch(thrown.toString()))
-            .thenAccept(answer);
+            .thenAccept(callback);
   }
 }

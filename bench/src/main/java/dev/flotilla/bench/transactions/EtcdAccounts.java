@@ -48,12 +48,12 @@ final class EtcdAccounts implements AccountStore {
     do {
       List<KeyValue> both = read(stub, List.of(from, to));
       write = TxnRequest.newBuilder();
-      change(write, both.get(0), -1);
-      change(write, both.get(1), 1);
+      addConditionalUpdate(write, both.get(0), -1);
+      addConditionalUpdate(write, both.get(1), 1);
     } while (!stub.txn(write.build()).getSucceeded());
   }
 
-  private static void change(TxnRequest.Builder write, KeyValue account, long delta) {
+  private static void addConditionalUpdate(TxnRequest.Builder write, KeyValue account, long delta) {
     write
         .addCompare(
             Compare.newBuilder()

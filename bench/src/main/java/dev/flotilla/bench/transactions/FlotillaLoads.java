@@ -22,7 +22,7 @@ import java.util.function.Function;
  * their keys, accounts and client.
  */
 final class FlotillaLoads implements AutoCloseable {
-  record Load(Subject subject, ClosedLoad loop) {}
+  record Load(Subject subject, ClosedLoopLoad loop) {}
 
   final AccountBook contended = AccountBook.of("contended-", 10);
   final FlotillaAccounts store;
@@ -52,25 +52,25 @@ final class FlotillaLoads implements AutoCloseable {
 
   List<Load> writes(int clients) {
     return List.of(
-        load(Subject.SINGLE_KEY, clients, random -> data.set(anyKey(random), random)),
+        load(Subject.SINGLE_KEY, clients, random -> data.set(randomKey(random), random)),
         load(Subject.ONE_GROUP, clients, random -> sets(pairs.inOneGroup(random), random)),
         load(Subject.TWO_GROUPS, clients, random -> sets(pairs.inTwoGroups(random), random)));
   }
 
   List<Load> reads() {
     return List.of(
-        load(Subject.SINGLE_KEY, Scale.CLIENTS, random -> data.get(anyKey(random))),
+        load(Subject.SINGLE_KEY, Scale.CLIENTS, random -> data.get(randomKey(random))),
         load(Subject.TWO_GROUPS, Scale.CLIENTS, random -> gets(pairs.inTwoGroups(random))));
   }
 
-  List<Load> additions(Duration timeout) {
+  List<Load> contendedIncrements(Duration timeout) {
     FlotillaClient client = store.client().withTimeout(timeout);
     return List.of(
-        load(Subject.ONE_CLIENT, client, 1, contended::transfer),
-        load(Subject.MANY_CLIENTS, client, Scale.CLIENTS, contended::transfer));
+        load(Subject.ONE_CLIENT, client, 1, contended::randomTransfer),
+        load(Subject.MANY_CLIENTS, client, Scale.CLIENTS, contended::randomTransfer));
   }
 
-  private int anyKey(SplittableRandom random) {
+  private int randomKey(SplittableRandom random) {
     return random.nextInt(data.initialCount());
   }
 
@@ -93,7 +93,7 @@ final class FlotillaLoads implements AutoCloseable {
       Function<SplittableRandom, LoadOperation> next) {
     return new Load(
         subject,
-        new ClosedLoad(new ClientSender(client), clients, next, new SplittableRandom(1), log));
+        new ClosedLoopLoad(new ClientSender(client), clients, next, new SplittableRandom(1), log));
   }
 
   @Override

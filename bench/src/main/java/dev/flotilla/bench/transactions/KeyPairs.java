@@ -45,17 +45,17 @@ final class KeyPairs {
   Pair inOneGroup(SplittableRandom random) {
     int[] keys = keysByGroup[random.nextInt(keysByGroup.length)];
     int first = random.nextInt(keys.length);
-    return new Pair(keys[first], keys[other(first, keys.length, random)]);
+    return new Pair(keys[first], keys[randomOtherIndex(first, keys.length, random)]);
   }
 
   Pair inTwoGroups(SplittableRandom random) {
     int group = random.nextInt(keysByGroup.length);
     int[] first = keysByGroup[group];
-    int[] second = keysByGroup[other(group, keysByGroup.length, random)];
+    int[] second = keysByGroup[randomOtherIndex(group, keysByGroup.length, random)];
     return new Pair(first[random.nextInt(first.length)], second[random.nextInt(second.length)]);
   }
 
-  private static int other(int index, int count, SplittableRandom random) {
+  private static int randomOtherIndex(int index, int count, SplittableRandom random) {
     return (index + random.nextInt(1, count)) % count;
   }
 }

@@ -86,7 +86,7 @@ record MongoStarter(String mongod) implements Starter {
    * it runs in this JVM like the other clients.
    */
   static AccountStore connect(BenchEnvironment environment, Servers servers) throws IOException {
-    Path target = environment.targetOf(PROJECT);
+    Path target = environment.buildDirectoryOf(PROJECT);
     List<URL> classPath = new ArrayList<>(List.of(target.resolve("classes").toUri().toURL()));
     try (Stream<Path> jars = Files.list(target.resolve("lib"))) {
       for (Path jar : jars.toList()) {

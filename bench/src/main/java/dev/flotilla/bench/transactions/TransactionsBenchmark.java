@@ -18,8 +18,8 @@ import dev.flotilla.bench.testbed.Scale;
 import dev.flotilla.bench.testbed.Testbed;
 import dev.flotilla.bench.testbed.Testbed.Kind;
 import dev.flotilla.bench.testbed.Timing;
-import dev.flotilla.bench.testbed.Turns;
-import dev.flotilla.bench.testbed.Turns.Entrant;
+import dev.flotilla.bench.testbed.TrialRunner;
+import dev.flotilla.bench.testbed.TrialRunner.Candidate;
 import dev.flotilla.bench.transactions.FlotillaLoads.Load;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -53,7 +53,7 @@ public final class TransactionsBenchmark extends Benchmark {
    * The fraction of the warm-up time that etcd and MongoDB get. Their servers have no JIT compiler
    * to warm up.
    */
-  private static final double RIVALS_WARM_UP = 1.0 / 8;
+  private static final double COMPETITOR_WARM_UP_FRACTION = 1.0 / 8;
 
   private static final String ETCD = "etcd";
   private static final String MONGODB = "mongodb";
@@ -116,8 +116,8 @@ public final class TransactionsBenchmark extends Benchmark {
   }
 
   @Override
-  protected Scale plan() {
-    require(keys >= MIN_KEYS && keys <= Dataset.MAX_LOADED, "--keys: from 100 to 10,000,000");
+  protected Scale validateOptions() {
+    require(keys >= MIN_KEYS && keys <= Dataset.MAX_INITIAL_KEYS, "--keys: from 100 to 10,000,000");
     require(nodes >= 3 && nodes <= 9, "--nodes: from 3 to 9");
     require(
         List.of(ETCD, MONGODB, "none").containsAll(rivals),
@@ -130,7 +130,7 @@ public final class TransactionsBenchmark extends Benchmark {
   }
 
   @Override
-  protected Map<String, Starter> programs() {
+  protected Map<String, Starter> comparedSystems() {
     Map<String, Starter> programs =
         new TreeMap<>(Map.of(ETCD, new PlainServers.Etcd(), MONGODB, mongo));
     programs.keySet().retainAll(isChosen(Part.TRANSFERS) ? rivals : List.of());
@@ -139,8 +139,8 @@ public final class TransactionsBenchmark extends Benchmark {
 
   /** Also records which systems are installed, namely those that reported a version. */
   @Override
-  protected StoredRun begin(Testbed testbed) throws IOException, InterruptedException {
-    StoredRun empty = super.begin(testbed);
+  protected StoredRun initialResults(Testbed testbed) throws IOException, InterruptedException {
+    StoredRun empty = super.initialResults(testbed);
     installed = empty.conditions().versions().keySet();
     return empty;
   }
@@ -150,8 +150,9 @@ public final class TransactionsBenchmark extends Benchmark {
     return run(builds, this::measureParts);
   }
 
-  private void measureParts(Testbed testbed, Turns turns) throws IOException, InterruptedException {
-    Deployment cluster = testbed.up("--groups=3", "--nodes=" + nodes);
+  private void measureParts(Testbed testbed, TrialRunner runner)
+      throws IOException, InterruptedException {
+    Deployment cluster = testbed.startFlotilla("--groups=3", "--nodes=" + nodes);
     AccountBook book = AccountBook.of("account-", keys);
     try (FlotillaLoads flotilla = new FlotillaLoads(cluster, keys, testbed.log)) {
       flotilla.contended.createIn(flotilla.store);
@@ -160,24 +161,24 @@ public final class TransactionsBenchmark extends Benchmark {
       parts.put(Part.WRITES, flotilla.writes(Scale.CLIENTS));
       parts.put(Part.LATENCY, flotilla.writes(1));
       parts.put(Part.SNAPSHOTS, flotilla.reads());
-      parts.put(Part.CONTENTION, flotilla.additions(Timing.duration(timeout)));
-      ClosedLoad transfers =
-          ClosedLoad.ofTransfers(flotilla.store, book, Scale.CLIENTS, testbed.log);
+      parts.put(Part.CONTENTION, flotilla.contendedIncrements(Timing.duration(timeout)));
+      ClosedLoopLoad transfers =
+          ClosedLoopLoad.ofTransfers(flotilla.store, book, Scale.CLIENTS, testbed.log);
       parts.put(Part.TRANSFERS, List.of(new Load(Subject.FLOTILLA, transfers)));
       parts.keySet().removeIf(part -> !isChosen(part));
-      warmUp(turns, cluster, parts);
+      warmUp(runner, cluster, parts);
       for (Map.Entry<Part, List<Load>> each : parts.entrySet()) {
         Part part = each.getKey();
         if (part == Part.TRANSFERS) {
-          transfers(testbed, turns, flotilla.store, book);
+          measureTransfers(testbed, runner, flotilla.store, book);
           continue;
         }
-        List<Sample> samples = rounds(turns, cluster, part.experiment, each.getValue());
+        List<Sample> samples = measureRounds(runner, cluster, part.experiment, each.getValue());
         if (part == Part.CONTENTION) {
           flotilla.contended.audit(flotilla.store);
           testbed.log.print("the total of the ten accounts is right");
         }
-        turns.store(part.experiment, samples);
+        runner.store(part.experiment, samples);
       }
     }
   }
@@ -186,7 +187,7 @@ public final class TransactionsBenchmark extends Benchmark {
    * Warms up by cycling through the loads, because each new kind of load makes the JVMs recompile
    * shared code.
    */
-  private void warmUp(Turns turns, Deployment cluster, Map<Part, List<Load>> parts)
+  private void warmUp(TrialRunner runner, Deployment cluster, Map<Part, List<Load>> parts)
       throws IOException, InterruptedException {
     int loads = parts.values().stream().mapToInt(List::size).sum();
     int passes = (int) Math.ceil(timing.warmup / (loads * WARM_UP_SLICE_SECONDS));
@@ -197,31 +198,32 @@ public final class TransactionsBenchmark extends Benchmark {
           String name =
               "%s, %s, pass %s"
                   .formatted(RunLog.label(part.getKey()), RunLog.label(load.subject()), pass);
-          turns.warmUp(cluster, name, WARM_UP_SLICE_SECONDS, _ -> load.loop().run(0, seconds));
+          runner.warmUp(cluster, name, WARM_UP_SLICE_SECONDS, _ -> load.loop().run(0, seconds));
         }
       }
     }
   }
 
-  private List<Sample> rounds(
-      Turns turns, Deployment cluster, Experiment experiment, List<Load> loads)
+  private List<Sample> measureRounds(
+      TrialRunner runner, Deployment cluster, Experiment experiment, List<Load> loads)
       throws IOException, InterruptedException {
     List<Sample> samples = new ArrayList<>();
-    turns.rotate(
+    runner.runRoundRobin(
         loads,
         (round, load) -> {
-          Entrant entrant =
-              new Entrant(
+          Candidate candidate =
+              new Candidate(
                   load.subject(), cluster, _ -> load.loop().run(LEAD_IN_SECONDS, timing.seconds));
-          samples.add(turns.take(experiment, round, timing.wholeSeconds(), entrant));
+          samples.add(runner.runTrial(experiment, round, timing.wholeSeconds(), candidate));
         });
     return samples;
   }
 
-  private void transfers(Testbed testbed, Turns turns, FlotillaAccounts flotilla, AccountBook book)
+  private void measureTransfers(
+      Testbed testbed, TrialRunner runner, FlotillaAccounts flotilla, AccountBook book)
       throws IOException, InterruptedException {
-    double warmUp = timing.warmup * RIVALS_WARM_UP;
-    try (TransferTurns systems = new TransferTurns(book, turns, timing, testbed.log)) {
+    double warmUp = timing.warmup * COMPETITOR_WARM_UP_FRACTION;
+    try (TransferComparison systems = new TransferComparison(book, runner, timing, testbed.log)) {
       systems.add(Subject.FLOTILLA, flotilla.cluster(), flotilla, timing.seconds);
       if (installed.contains(ETCD)) {
         Deployment members = testbed.get(Kind.ETCD);
@@ -240,7 +242,7 @@ public final class TransactionsBenchmark extends Benchmark {
   }
 
   @Override
-  protected String remarks(StoredRun run) {
+  protected String reportAppendix(StoredRun run) {
     return TransactionsPage.targets(run);
   }
 }

@@ -32,7 +32,7 @@ final class CallbackDriverTest implements Driver.Listener {
           });
 
   @Override
-  public void answered(int connection, LoadOperation operation, CheckedAnswer answer) {
+  public void onResponse(int connection, LoadOperation operation, CheckedAnswer answer) {
     delivered.add(connection + " " + (answer.failure() == null ? "ok" : answer.failure().code()));
   }
 

@@ -19,7 +19,7 @@ public final class AnswerList implements Driver.Listener {
   public final List<OperationFailure> failed = new ArrayList<>();
 
   @Override
-  public void answered(int connection, LoadOperation operation, CheckedAnswer answer) {
+  public void onResponse(int connection, LoadOperation operation, CheckedAnswer answer) {
     if (answer.failure() == null) {
       succeeded.add(connection);
       groups.add(answer.group());

@@ -3,7 +3,7 @@ package dev.flotilla.bench.growth;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.bench.client.Reading;
-import dev.flotilla.bench.report.GrowthTurn;
+import dev.flotilla.bench.report.GrowthTrial;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
@@ -12,18 +12,21 @@ final class MoveForecastTest {
 
   @Test
   void theLastAnswerWithinTenSecondsCounts() {
-    forecast.seen(5, 100);
-    forecast.seen(9.75, 30);
-    forecast.seen(10.25, 40);
-    forecast.seen(50, 0);
+    forecast.recordProgress(5, 100);
+    forecast.recordProgress(9.75, 30);
+    forecast.recordProgress(10.25, 40);
+    forecast.recordProgress(50, 0);
 
-    assertThat(details()).isEqualTo(Map.of(GrowthTurn.ANNOUNCED, 30.0, GrowthTurn.LEFT, 40.25));
+    assertThat(details())
+        .isEqualTo(
+            Map.of(
+                GrowthTrial.ESTIMATED_SECONDS_LEFT, 30.0, GrowthTrial.ACTUAL_SECONDS_LEFT, 40.25));
   }
 
   @Test
   void aShortMoveOwesNoForecast() {
-    forecast.seen(9.75, 1);
-    forecast.seen(10.25, 0);
+    forecast.recordProgress(9.75, 1);
+    forecast.recordProgress(10.25, 0);
 
     assertThat(details()).isEmpty();
   }

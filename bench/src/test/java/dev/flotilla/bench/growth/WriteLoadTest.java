@@ -24,7 +24,7 @@ final class WriteLoadTest {
   @Test
   void theChosenKeysAreWrittenUntilTheWorkEnds() throws Exception {
     Reading reading =
-        load.during(() -> {
+        load.measureDuring(() -> {
           system.store.clear();
           await().until(() -> !system.store.isEmpty());
         });
@@ -36,7 +36,7 @@ final class WriteLoadTest {
   @Test
   void workThatFailsEndsTheLoad() {
     assertThatThrownBy(() ->
-            load.during(() -> {
+            load.measureDuring(() -> {
               throw new IOException("refused");
             }))
         .hasMessage("refused");

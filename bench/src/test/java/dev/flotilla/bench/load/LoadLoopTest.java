@@ -56,7 +56,7 @@ class LoadLoopTest {
       now = Math.max(now, next.answerAt());
       while (next != null && next.answerAt() <= now) {
         asked.remove();
-        listener.answered(next.connection(), next.operation(), CheckedAnswer.succeeded(1, 1));
+        listener.onResponse(next.connection(), next.operation(), CheckedAnswer.succeeded(1, 1));
         next = asked.peek();
       }
     }
@@ -65,7 +65,8 @@ class LoadLoopTest {
     public void close() {}
   }
 
-  private Histogram run(StallingDriver driver, Pace pace, long lengthNanos) throws IOException {
+  private Histogram run(StallingDriver driver, ArrivalSchedule pace, long lengthNanos)
+      throws IOException {
     OperationSource.Factory sets =
         OperationSource.mixed(Mix.SET, Distribution.UNIFORM, new Dataset("k", 10, 8), 1);
     LoadPlan plan = new LoadPlan(_ -> driver, driver.connections, 1, sets, pace, 1, 0, lengthNanos);
@@ -73,8 +74,8 @@ class LoadLoopTest {
     return stats.latencies();
   }
 
-  private static Pace fixed(double perSecond, int backlog) {
-    return new Pace(perSecond, false, backlog);
+  private static ArrivalSchedule fixed(double perSecond, int backlog) {
+    return new ArrivalSchedule(perSecond, false, backlog);
   }
 
   @Test
@@ -104,13 +105,13 @@ class LoadLoopTest {
     assertThat(latencies.getTotalCount()).isGreaterThan(9_990);
     assertThat(latencies.getValueAtPercentile(95) / 1e6).isGreaterThan(450);
     assertThat(latencies.getValueAtPercentile(99) / 1e6).isGreaterThan(890);
-    assertThat(stats.notStarted()).isZero();
+    assertThat(stats.dropped()).isZero();
   }
 
   @Test
   void aClosedLoopWouldNotHaveSeenIt() throws IOException {
     Histogram latencies =
-        run(new StallingDriver(4, SECONDS, 2 * SECONDS), Pace.CLOSED, 10 * SECONDS);
+        run(new StallingDriver(4, SECONDS, 2 * SECONDS), ArrivalSchedule.CLOSED_LOOP, 10 * SECONDS);
 
     assertThat(latencies.getMaxValue() / 1e6).isGreaterThan(900);
     assertThat(latencies.getValueAtPercentile(99.9) / 1e6).isLessThan(1.1);
@@ -120,29 +121,29 @@ class LoadLoopTest {
   void whatFindsTheBacklogFullIsCountedAndNotStarted() throws IOException {
     Histogram latencies =
         run(new StallingDriver(4, SECONDS, 2 * SECONDS), fixed(1_000, 100), 10 * SECONDS);
-    assertThat(stats.notStarted()).isBetween(880L, 900L);
-    assertThat(stats.due()).isCloseTo(10_000L, within(2L));
-    assertThat(latencies.getTotalCount() + stats.notStarted() + stats.waiting())
-        .isCloseTo(stats.due(), within(2L));
+    assertThat(stats.dropped()).isBetween(880L, 900L);
+    assertThat(stats.scheduled()).isCloseTo(10_000L, within(2L));
+    assertThat(latencies.getTotalCount() + stats.dropped() + stats.backlogSize())
+        .isCloseTo(stats.scheduled(), within(2L));
   }
 
   @Test
   void moreThanTheDatabaseCanDoShowsAsABacklogThatStaysFull() throws IOException {
     // Two clients and a millisecond each are 2,000 a second.
     run(new StallingDriver(2, 0, 0), fixed(3_000, 50), 10 * SECONDS);
-    assertThat(stats.notStarted()).isCloseTo(10_000L, within(100L));
-    assertThat(stats.waiting()).isCloseTo(50L, within(3L));
+    assertThat(stats.dropped()).isCloseTo(10_000L, within(100L));
+    assertThat(stats.backlogSize()).isCloseTo(50L, within(3L));
   }
 
   @Test
   void poissonArrivalsHaveTheRateAskedAndUnevenDistances() {
     SplittableRandom random = new SplittableRandom(4);
-    Pace poisson = new Pace(1e6, true, 0);
+    ArrivalSchedule poisson = new ArrivalSchedule(1e6, true, 0);
     double sum = 0;
     double squares = 0;
     int count = 100_000;
     for (int i = 0; i < count; i++) {
-      double gap = poisson.gapNanos(random);
+      double gap = poisson.nextIntervalNanos(random);
       sum += gap;
       squares += gap * gap;
     }

@@ -53,7 +53,7 @@ class LoadRunTest {
             5,
             2,
             OperationSource.mixed(mix, Distribution.UNIFORM, data, 1),
-            Pace.CLOSED,
+            ArrivalSchedule.CLOSED_LOOP,
             1,
             100 * MILLIS,
             300 * MILLIS));

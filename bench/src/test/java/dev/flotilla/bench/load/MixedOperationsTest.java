@@ -27,9 +27,9 @@ class MixedOperationsTest {
   /** Carries an operation out, with what follows it, and returns the last. */
   private static LoadOperation finish(OperationSource workload, LoadOperation first) {
     LoadOperation last = first;
-    for (LoadOperation more = workload.succeeded(0, CheckedAnswer.succeeded(0, 5));
+    for (LoadOperation more = workload.onSuccess(0, CheckedAnswer.succeeded(0, 5));
         more != null;
-        more = workload.succeeded(0, CheckedAnswer.succeeded(0, 6))) {
+        more = workload.onSuccess(0, CheckedAnswer.succeeded(0, 6))) {
       last = more;
     }
     return last;
@@ -78,7 +78,7 @@ class MixedOperationsTest {
         assertThat(there).contains(key);
         readOfInserted += Integer.parseInt(key.substring(2)) >= KEYS ? 1 : 0;
       }
-      workload.succeeded(0, CheckedAnswer.succeeded(0, 1));
+      workload.onSuccess(0, CheckedAnswer.succeeded(0, 1));
     }
     assertThat(there.size()).isBetween(1_800, 2_200);
     assertThat(readOfInserted).isGreaterThan(5_000);
@@ -88,10 +88,10 @@ class MixedOperationsTest {
   void aFailedInsertIsTriedAgainBeforeAnythingAfterItIsRead() {
     OperationSource workload = workload(Mix.D);
     LoadOperation insert = nextInsert(workload);
-    workload.failed(0, insert);
+    workload.onFailure(0, insert);
     assertThat(data.readableCount()).isEqualTo(KEYS);
     assertThat(nextInsert(workload).key()).isEqualTo(insert.key());
-    workload.succeeded(0, CheckedAnswer.succeeded(0, 1));
+    workload.onSuccess(0, CheckedAnswer.succeeded(0, 1));
     assertThat(data.readableCount()).isEqualTo(KEYS + 1);
   }
 
@@ -99,14 +99,14 @@ class MixedOperationsTest {
   void theNextRunRepeatsAnInsertThatFailedAtTheEndOfTheLast() {
     OperationSource first = workload(Mix.D);
     LoadOperation failed = nextInsert(first);
-    first.failed(0, failed);
+    first.onFailure(0, failed);
     assertThat(nextInsert(workload(Mix.D)).key()).isEqualTo(failed.key());
   }
 
   private static LoadOperation nextInsert(OperationSource workload) {
     LoadOperation next = workload.next(0);
     while (!(next instanceof LoadOperation.Set)) {
-      workload.succeeded(0, CheckedAnswer.succeeded(0, 1));
+      workload.onSuccess(0, CheckedAnswer.succeeded(0, 1));
       next = workload.next(0);
     }
     return next;
@@ -117,12 +117,12 @@ class MixedOperationsTest {
     OperationSource workload = workload(Mix.F);
     for (int i = 0; i < 100; i++) {
       LoadOperation read = workload.next(3);
-      LoadOperation write = workload.succeeded(3, CheckedAnswer.succeeded(0, 77));
+      LoadOperation write = workload.onSuccess(3, CheckedAnswer.succeeded(0, 77));
       if (write != null) {
         LoadOperation.SetIf set = (LoadOperation.SetIf) write;
         assertThat(set.key()).isEqualTo(read.key());
         assertThat(set.revision()).isEqualTo(77);
-        assertThat(workload.succeeded(3, CheckedAnswer.succeeded(0, 78))).isNull();
+        assertThat(workload.onSuccess(3, CheckedAnswer.succeeded(0, 78))).isNull();
       }
     }
   }
@@ -132,9 +132,9 @@ class MixedOperationsTest {
     OperationSource workload = workload(Mix.F);
     int writes = 0;
     for (int i = 0; i < 2_000; i++) {
-      workload.failed(0, workload.next(0));
+      workload.onFailure(0, workload.next(0));
       workload.next(0);
-      writes += workload.succeeded(0, CheckedAnswer.succeeded(0, 1)) == null ? 0 : 1;
+      writes += workload.onSuccess(0, CheckedAnswer.succeeded(0, 1)) == null ? 0 : 1;
     }
     // Were the failed ones remembered, three quarters of the reads would be followed by a write.
     assertThat(writes / 2_000.0).isCloseTo(0.5, within(0.05));
@@ -154,7 +154,7 @@ class MixedOperationsTest {
         started.add(scan.cursor());
         cursor = i % 7 == 0 ? null : "c" + ends++;
       }
-      workload.succeeded(0, new CheckedAnswer(0, 1, cursor, null));
+      workload.onSuccess(0, new CheckedAnswer(0, 1, cursor, null));
     }
     assertThat(started).contains("").hasSizeGreaterThan(500);
   }

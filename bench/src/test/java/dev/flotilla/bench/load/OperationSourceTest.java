@@ -72,7 +72,7 @@ class OperationSourceTest {
     for (int loop = 0; loop < 3; loop++) {
       OperationSource load = factory.create(loop, 3);
       LoadOperation first = load.next(0);
-      load.failed(0, first);
+      load.onFailure(0, first);
       for (LoadOperation next = load.next(0); next != null; next = load.next(0)) {
         assertThat(seen.add(new String(next.key(), US_ASCII))).isTrue();
       }

@@ -17,13 +17,13 @@ class StatsTest {
 
   @Test
   void anIntervalHoldsOnlyWhatCameSinceTheLast() {
-    stats.succeeded(READ, 5_000_000, 1);
-    stats.failed(failure("A", "first"));
-    new Stats().take(stats);
-    stats.succeeded(READ, 7_000_000, 2);
+    stats.recordSuccess(READ, 5_000_000, 1);
+    stats.recordFailure(failure("A", "first"));
+    new Stats().drainFrom(stats);
+    stats.recordSuccess(READ, 7_000_000, 2);
 
     Stats second = new Stats();
-    second.take(stats);
+    second.drainFrom(stats);
     assertThat(second.successes()).isEqualTo(1);
     assertThat(second.latencies().getMaxValue() / 1e6).isBetween(6.9, 7.1);
     assertThat(second.successesByGroup()).isEqualTo(Map.of(2, 1L));
@@ -32,8 +32,8 @@ class StatsTest {
 
   @Test
   void kindsAreToldApartAndAddedUp() {
-    stats.succeeded(READ, 1_000_000, 0);
-    stats.succeeded(WRITE, 9_000_000, 0);
+    stats.recordSuccess(READ, 1_000_000, 0);
+    stats.recordSuccess(WRITE, 9_000_000, 0);
 
     assertThat(stats.latenciesByKind().keySet()).containsExactly(READ, WRITE);
     assertThat(stats.latenciesByKind().get(READ).getMaxValue() / 1e6).isBetween(0.9, 1.1);
@@ -42,26 +42,26 @@ class StatsTest {
 
   @Test
   void aConflictIsNoFailure() {
-    stats.failed(OperationFailure.conflict("the revision is 4"));
+    stats.recordFailure(OperationFailure.conflict("the revision is 4"));
     assertThat(stats.failures()).isEmpty();
     assertThat(stats.conflicts()).isEqualTo(1);
   }
 
   @Test
   void latenciesBeyondTheScaleCountAsTheLongest() {
-    stats.succeeded(READ, Long.MAX_VALUE, -1);
+    stats.recordSuccess(READ, Long.MAX_VALUE, -1);
     assertThat(stats.latencies().getTotalCount()).isEqualTo(1);
     assertThat(stats.successesByGroup()).isEqualTo(Map.of(0, 1L));
   }
 
   @Test
   void failuresKeepTheirFirstSampleAndStayFew() {
-    stats.failed(failure("A", "first"));
-    stats.failed(failure("A", "second"));
+    stats.recordFailure(failure("A", "first"));
+    stats.recordFailure(failure("A", "second"));
     assertThat(stats.failures().get("A").first().sample()).isEqualTo("first");
 
     for (int i = 0; i < 10_000; i++) {
-      stats.failed(failure("CODE_" + i, "x".repeat(10_000)));
+      stats.recordFailure(failure("CODE_" + i, "x".repeat(10_000)));
     }
     assertThat(stats.failures()).hasSizeLessThan(100);
     assertThat(stats.failureCount()).isEqualTo(10_002);

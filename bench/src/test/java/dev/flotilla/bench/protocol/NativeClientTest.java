@@ -40,7 +40,8 @@ class NativeClientTest {
   private CheckedAnswer check(LoadOperation operation, KvAnswer answer) {
     List<CheckedAnswer> checked = new ArrayList<>();
     NativeClient client =
-        new NativeClient(List.of(new NativeClient.Member(answering(answer), new NoStreams())));
+        new NativeClient(
+            List.of(new NativeClient.RouterHandle(answering(answer), new NoStreams())));
     client.call(3, operation, checked::add);
     client.close();
     assertThat(checked).hasSize(1);

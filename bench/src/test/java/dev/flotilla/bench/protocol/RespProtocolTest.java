@@ -102,7 +102,7 @@ final class RespProtocolTest {
   }
 
   private static boolean succeeds(
-      Protocol<List<RespProtocol.Answer>> protocol, LoadOperation operation, String lines) {
+      Protocol<List<RespProtocol.Reply>> protocol, LoadOperation operation, String lines) {
     EmbeddedChannel connection = new EmbeddedChannel();
     protocol.addDecoder(connection.pipeline());
     connection.writeInbound(Unpooled.wrappedBuffer(bytes(lines.replace(" ", "\r\n"))));

@@ -12,11 +12,11 @@ final class GrowthPageTest {
   void aMoveIsComparedWithTheTurnBeforeIt() {
     assertThat(
             page(
-                turn(GrowthTurn.BEFORE_MOVE, 1, 100, 10, 0, Map.of()),
-                turn(GrowthTurn.DURING_MOVE, 1, 90, 30, 0, Map.of()),
-                turn(GrowthTurn.AFTER_MOVE, 1, 10, 10, 0, Map.of()),
-                turn(GrowthTurn.BEFORE_MOVE, 2, 200, 10, 0, Map.of()),
-                turn(GrowthTurn.DURING_MOVE, 2, 160, 20, 0, Map.of())))
+                turn(GrowthTrial.BEFORE_MOVE, 1, 100, 10, 0, Map.of()),
+                turn(GrowthTrial.DURING_MOVE, 1, 90, 30, 0, Map.of()),
+                turn(GrowthTrial.AFTER_MOVE, 1, 10, 10, 0, Map.of()),
+                turn(GrowthTrial.BEFORE_MOVE, 2, 200, 10, 0, Map.of()),
+                turn(GrowthTrial.DURING_MOVE, 2, 160, 20, 0, Map.of())))
         .contains("a move, against before it | 0.85 (0.80–0.90) | 2 | ≥ 0.8 | met |")
         .contains("their p99, against before it | 2.50 (2.00–3.00) | 2 | ≤ 2 | missed |")
         .doesNotContain("announces", "backup");
@@ -32,22 +32,25 @@ final class GrowthPageTest {
   void aFailedRequestMissesTheTarget() {
     assertThat(
             page(
-                turn(GrowthTurn.WITHOUT_BACKUP, 1, 100, 10, 0, Map.of()),
-                turn(GrowthTurn.DURING_BACKUP, 1, 100, 10, 1, Map.of())))
+                turn(GrowthTrial.WITHOUT_BACKUP, 1, 100, 10, 0, Map.of()),
+                turn(GrowthTrial.DURING_BACKUP, 1, 100, 10, 1, Map.of())))
         .contains("| ≥ 0.8 | missed: requests failed |");
   }
 
   @Test
   void aStartThatWasGivenUpIsNotQuick() {
-    Map<String, Double> details = Map.of(GrowthTurn.TO_FULL_SPEED, 9.0, GrowthTurn.GAVE_UP, 1.0);
+    Map<String, Double> details =
+        Map.of(GrowthTrial.SECONDS_TO_FULL_SPEED, 9.0, GrowthTrial.GAVE_UP, 1.0);
 
-    assertThat(page(turn(GrowthTurn.NEW, 1, 100, 0, 0, details)))
+    assertThat(page(turn(GrowthTrial.NEW, 1, 100, 0, 0, details)))
         .contains("full speed, at least | 9.00 (9.00–9.00) | 1 | ≤ 30 | missed |");
   }
 
   private static Sample forecast(int round, double announced) {
-    Map<String, Double> details = Map.of(GrowthTurn.ANNOUNCED, announced, GrowthTurn.LEFT, 20.0);
-    return turn(GrowthTurn.DURING_MOVE, round, 100, 10, 0, details);
+    Map<String, Double> details =
+        Map.of(
+            GrowthTrial.ESTIMATED_SECONDS_LEFT, announced, GrowthTrial.ACTUAL_SECONDS_LEFT, 20.0);
+    return turn(GrowthTrial.DURING_MOVE, round, 100, 10, 0, details);
   }
 
   private static String page(Sample... turns) {
@@ -55,7 +58,7 @@ final class GrowthPageTest {
   }
 
   private static Sample turn(
-      GrowthTurn kind,
+      GrowthTrial kind,
       int round,
       double rate,
       double p99,

@@ -38,7 +38,8 @@ final class RedisPageTest {
 
   @Test
   void blockedWorkersCostWhatTheyAddToAnIdleCluster() {
-    Map<String, Double> cores = Map.of(RedisRow.WITH_WORKERS, 6.5, RedisRow.WITHOUT_WORKERS, 5.0);
+    Map<String, Double> cores =
+        Map.of(RedisRow.CPU_WITH_WORKERS, 6.5, RedisRow.CPU_WITHOUT_WORKERS, 5.0);
 
     assertThat(page(turn(RedisRow.BLOCKED, FLOTILLA, 0, 0, cores)))
         .contains("| 1.50 (1.50–1.50) | ≤ 2 | met |");

@@ -34,7 +34,7 @@ final class ResultFilesTest {
 
   @Test
   void theManualShowsTheStoredResults() throws IOException {
-    assertThat(MANUAL.rendered())
+    assertThat(MANUAL.renderedPages())
         .hasSize(2)
         .allSatisfy((page, text) ->
             assertThat(page)
@@ -223,7 +223,7 @@ final class ResultFilesTest {
 
   /** What the run prints. */
   private static String page(StoredRun run) {
-    return TurnsPage.section(run) + TargetsPage.targets(run);
+    return SampleTables.section(run) + TargetsPage.targets(run);
   }
 
   /** Each figure stands for both the rate and the latency of a round. */

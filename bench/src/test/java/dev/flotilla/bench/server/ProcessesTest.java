@@ -45,7 +45,7 @@ final class ProcessesTest {
   void logsEndUpInTheReport() throws IOException, InterruptedException {
     try (Processes processes = processes()) {
       processes.start("talker", List.of("sh", "-c", "echo out; echo why >&2"), Map.of()).waitFor();
-      assertThat(processes.tails()).isEqualTo("--- talker.log\nout\nwhy\n");
+      assertThat(processes.logTails()).isEqualTo("--- talker.log\nout\nwhy\n");
     }
   }
 

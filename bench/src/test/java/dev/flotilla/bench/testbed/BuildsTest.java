@@ -40,7 +40,7 @@ final class BuildsTest {
     List<String> systems = List.of("a", "b", "c");
 
     assertThat(List.of(1, 2, 3))
-        .extracting(round -> Turns.inOrder(round, systems).getFirst())
+        .extracting(round -> TrialRunner.rotatedOrder(round, systems).getFirst())
         .isEqualTo(systems);
   }
 
@@ -53,7 +53,7 @@ final class BuildsTest {
                 (testbed, turns) -> {
                   String name = testbed.log.prefix();
                   steps.add(name + " prepares");
-                  turns.repeat(3, round -> steps.add(name + round));
+                  turns.runRounds(3, round -> steps.add(name + round));
                   steps.add(name + " goes on");
                 });
 
@@ -79,7 +79,7 @@ final class BuildsTest {
             .run(
                 "work",
                 (testbed, turns) ->
-                    turns.repeat(
+                    turns.runRounds(
                         3,
                         round -> {
                           steps.add(testbed.log.prefix() + round);
@@ -119,8 +119,9 @@ final class BuildsTest {
                   steps.add(name + " ran alone");
                   throw new IOException("no luck");
                 };
-            Turns.Entrant entrant = new Turns.Entrant(Subject.FLOTILLA, working, load);
-            turns.repeat(1, round -> turns.take(Experiment.SET_COST, round, 0, entrant));
+            TrialRunner.Candidate entrant =
+                new TrialRunner.Candidate(Subject.FLOTILLA, working, load);
+            turns.runRounds(1, round -> turns.runTrial(Experiment.SET_COST, round, 0, entrant));
           });
 
       assertThat(steps).containsExactly("b ran alone", "a ran alone");
@@ -134,17 +135,17 @@ final class BuildsTest {
       builds.run(
           "work",
           (testbed, turns) -> {
-            List<Turns.Entrant> entrants = new ArrayList<>();
+            List<TrialRunner.Candidate> entrants = new ArrayList<>();
             for (Testbed.Kind kind : List.of(Testbed.Kind.FLOTILLA, Testbed.Kind.ETCD)) {
               Reading.Generator load =
                   seconds -> {
                     steps.add(RunLog.label(kind) + " " + seconds);
                     return new Reading(1, seconds, 0, 0, 0, 0);
                   };
-              entrants.add(new Turns.Entrant("", testbed.start(kind, new Sleeper()), load));
+              entrants.add(new TrialRunner.Candidate("", testbed.start(kind, new Sleeper()), load));
             }
             for (int entrant : new int[] {0, 1, 1}) {
-              turns.take(Experiment.SET_COST, 1, 4, entrants.get(entrant));
+              turns.runTrial(Experiment.SET_COST, 1, 4, entrants.get(entrant));
             }
           });
     }

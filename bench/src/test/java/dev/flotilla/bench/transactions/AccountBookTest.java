@@ -18,7 +18,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 final class AccountBookTest {
-  private final AccountBook book = AccountBook.of("a", 2 * AccountBook.BATCH + 1);
+  private final AccountBook book = AccountBook.of("a", 2 * AccountBook.BATCH_SIZE + 1);
   private final MapStore store = new MapStore();
 
   @BeforeEach
@@ -29,7 +29,7 @@ final class AccountBookTest {
   @Test
   void aTransferHasTwoDifferentAccounts() {
     SplittableRandom random = new SplittableRandom(1);
-    assertThat(Stream.generate(() -> AccountBook.of("a", 2).transfer(random)).limit(50))
+    assertThat(Stream.generate(() -> AccountBook.of("a", 2).randomTransfer(random)).limit(50))
         .allSatisfy(transfer -> assertThat(transfer.key()).isNotEqualTo(transfer.to()));
   }
 
@@ -47,7 +47,7 @@ final class AccountBookTest {
   @Test
   void aMissingAccountFailsTheAuditAlthoughTheTotalIsRight() {
     store.balances.remove("a1");
-    store.balances.merge("a2", AccountBook.FIRST_BALANCE, Long::sum);
+    store.balances.merge("a2", AccountBook.INITIAL_BALANCE, Long::sum);
 
     assertThatIOException().isThrownBy(() -> book.audit(store)).withMessageStartingWith("250 ");
   }
@@ -65,7 +65,7 @@ final class AccountBookTest {
     StringWriter told = new StringWriter();
     RunLog log = new RunLog(new PrintWriter(told), 0, "");
 
-    Reading reading = ClosedLoad.ofTransfers(store, book, 4, log).run(0.1, 0.01);
+    Reading reading = ClosedLoopLoad.ofTransfers(store, book, 4, log).run(0.1, 0.01);
 
     assertThat(reading.failures()).isEqualTo(3);
     assertThat(told.toString()).contains("3 failed with IllegalStateException");
@@ -78,7 +78,7 @@ final class AccountBookTest {
 
     @Override
     public void create(List<String> accounts, long balance) {
-      assertThat(accounts).hasSizeLessThanOrEqualTo(AccountBook.BATCH);
+      assertThat(accounts).hasSizeLessThanOrEqualTo(AccountBook.BATCH_SIZE);
       accounts.forEach(name -> balances.put(name, balance));
     }
 

@@ -34,17 +34,17 @@ import org.jspecify.annotations.Nullable;
  * bytes.
  */
 final class CacheKeys {
-  private static final String HASHED = "#";
+  private static final String HASH_PREFIX = "#";
   private static final int MAX_PLAIN_CHARS = 200;
   private static final int MAX_DEPTH = 50;
-  private static final int MAX_PARTS = 100_000;
+  private static final int MAX_OBJECTS = 100_000;
 
   /** The objects that are being hashed, outermost first. */
   private final List<Object> path = new ArrayList<>();
 
-  private int parts;
+  private int objectCount;
 
-  private static final class NoValueException extends RuntimeException {
+  private static final class UnhashableKeyException extends RuntimeException {
     private static final long serialVersionUID = 1;
   }
 
@@ -54,16 +54,16 @@ final class CacheKeys {
    * Returns the key's string form, or empty if the key is too large or contains an object that has
    * only identity semantics, which no other JVM could reproduce.
    */
-  static Optional<String> name(Object key) {
+  static Optional<String> encode(Object key) {
     if (key instanceof String text
         && text.length() <= MAX_PLAIN_CHARS
-        && !text.startsWith(HASHED)
+        && !text.startsWith(HASH_PREFIX)
         && StandardCharsets.UTF_8.newEncoder().canEncode(text)) {
       return Optional.of(text);
     }
     try {
-      return Optional.of(HASHED + HexFormat.of().formatHex(new CacheKeys().hash(key)));
-    } catch (NoValueException e) {
+      return Optional.of(HASH_PREFIX + HexFormat.of().formatHex(new CacheKeys().hash(key)));
+    } catch (UnhashableKeyException e) {
       return Optional.empty();
     }
   }
@@ -78,8 +78,8 @@ final class CacheKeys {
         return combine("cycle " + i, List.of());
       }
     }
-    if (path.size() == MAX_DEPTH || ++parts > MAX_PARTS) {
-      throw new NoValueException();
+    if (path.size() == MAX_DEPTH || ++objectCount > MAX_OBJECTS) {
+      throw new UnhashableKeyException();
     }
     path.add(value);
     byte[] hash = hashContents(value);
@@ -90,43 +90,45 @@ final class CacheKeys {
   private byte[] hashContents(Object value) {
     Class<?> type = value.getClass();
     return switch (value) {
-      case String text -> text("String", text);
+      case String text -> hashText("String", text);
       case byte[] bytes -> combine("byte[]", List.of(bytes));
-      case Enum<?> constant -> text(constant.getDeclaringClass().getName(), constant.name());
-      case Class<?> named -> text("Class", named.getName());
-      case Path file -> text("Path", file.toString());
-      case Charset charset -> text("Charset", charset.name());
-      case Optional<?> optional -> combine("Optional", all(optional.stream()));
-      case Set<?> set -> combine("Set", unordered(set));
-      case Map<?, ?> map -> combine("Map", unordered(map.entrySet()));
+      case Enum<?> constant -> hashText(constant.getDeclaringClass().getName(), constant.name());
+      case Class<?> named -> hashText("Class", named.getName());
+      case Path file -> hashText("Path", file.toString());
+      case Charset charset -> hashText("Charset", charset.name());
+      case Optional<?> optional -> combine("Optional", hashAll(optional.stream()));
+      case Set<?> set -> combine("Set", hashUnordered(set));
+      case Map<?, ?> map -> combine("Map", hashUnordered(map.entrySet()));
       case Map.Entry<?, ?> entry ->
-          combine("Entry", all(Stream.of(entry.getKey(), entry.getValue())));
-      case List<?> list -> combine("List", all(list.stream()));
-      case Collection<?> other -> combine(type.getName(), all(other.stream()));
+          combine("Entry", hashAll(Stream.of(entry.getKey(), entry.getValue())));
+      case List<?> list -> combine("List", hashAll(list.stream()));
+      case Collection<?> other -> combine(type.getName(), hashAll(other.stream()));
       case Object array when type.isArray() ->
           combine(
               type.getName(),
-              all(IntStream.range(0, Array.getLength(array)).mapToObj(i -> Array.get(array, i))));
-      case Object other when type.isHidden() || !isValue(type) -> throw new NoValueException();
-      case Serializable serializable when isOfJdk(type) -> serialized(serializable);
-      default -> combine(type.getName(), all(fields(value).stream()));
+              hashAll(
+                  IntStream.range(0, Array.getLength(array)).mapToObj(i -> Array.get(array, i))));
+      case Object other when type.isHidden() || !isValueType(type) ->
+          throw new UnhashableKeyException();
+      case Serializable serializable when isJdkClass(type) -> hashSerialized(serializable);
+      default -> combine(type.getName(), hashAll(fields(value).stream()));
     };
   }
 
-  private List<byte[]> all(Stream<?> values) {
+  private List<byte[]> hashAll(Stream<?> values) {
     return values.map(this::hash).toList();
   }
 
-  private List<byte[]> unordered(Set<?> values) {
-    return all(values.stream()).stream().sorted(Arrays::compare).toList();
+  private List<byte[]> hashUnordered(Set<?> values) {
+    return hashAll(values.stream()).stream().sorted(Arrays::compare).toList();
   }
 
-  private static boolean isOfJdk(Class<?> type) {
+  private static boolean isJdkClass(Class<?> type) {
     return type.getClassLoader() == null
         || ClassLoader.getPlatformClassLoader().equals(type.getClassLoader());
   }
 
-  private static boolean isValue(Class<?> type) {
+  private static boolean isValueType(Class<?> type) {
     return overrides(type, "equals", Object.class) || overrides(type, "toString");
   }
 
@@ -146,7 +148,7 @@ final class CacheKeys {
       for (Field field : fields) {
         // JDK classes such as Date keep their value in transient fields.
         if (Modifier.isStatic(field.getModifiers())
-            || (Modifier.isTransient(field.getModifiers()) && !isOfJdk(type))) {
+            || (Modifier.isTransient(field.getModifiers()) && !isJdkClass(type))) {
           continue;
         }
         // The enclosing instance of an inner class is not a part of its value.
@@ -157,13 +159,13 @@ final class CacheKeys {
           field.trySetAccessible();
           values.add(field.get(value));
         } catch (IllegalAccessException e) {
-          throw new NoValueException();
+          throw new UnhashableKeyException();
         }
       }
     }
     // A JDK class without visible fields has state that reflection cannot reach.
-    if (values.isEmpty() && isOfJdk(value.getClass())) {
-      throw new NoValueException();
+    if (values.isEmpty() && isJdkClass(value.getClass())) {
+      throw new UnhashableKeyException();
     }
     return values;
   }
@@ -172,18 +174,18 @@ final class CacheKeys {
    * Hashes a value's serialized form. Used for JDK types such as numbers and dates, whose fields
    * are closed to reflection.
    */
-  private static byte[] serialized(Serializable value) {
+  private static byte[] hashSerialized(Serializable value) {
     MessageDigest digest = sha256();
     try (ObjectOutputStream out =
         new ObjectOutputStream(new DigestOutputStream(OutputStream.nullOutputStream(), digest))) {
       out.writeObject(value);
     } catch (IOException e) {
-      throw new NoValueException();
+      throw new UnhashableKeyException();
     }
     return digest.digest();
   }
 
-  private static byte[] text(String type, String text) {
+  private static byte[] hashText(String type, String text) {
     ByteBuffer chars = ByteBuffer.allocate(2 * text.length());
     chars.asCharBuffer().put(text);
     return combine(type, List.of(chars.array()));

@@ -62,11 +62,11 @@ public final class FlotillaAutoConfiguration {
       builder.throughBalancers();
     }
     tracer.ifUnique(builder::tracer);
-    logIn(builder, properties);
+    configureToken(builder, properties);
     return builder.connect();
   }
 
-  private static void logIn(FlotillaClientBuilder builder, FlotillaProperties properties) {
+  private static void configureToken(FlotillaClientBuilder builder, FlotillaProperties properties) {
     Path file = properties.tokenFile();
     String token = properties.token();
     if (file != null) {

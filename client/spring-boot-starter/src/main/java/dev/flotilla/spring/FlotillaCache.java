@@ -38,13 +38,13 @@ final class FlotillaCache extends AbstractValueAdaptingCache {
   private static final Log LOG = LogFactory.getLog(FlotillaCache.class);
   private static final int MAX_ATTEMPTS = 1_000;
   private static final int DELETE_BATCH_SIZE = 500;
-  private static final Executor BLOCKING = Thread::startVirtualThread;
+  private static final Executor VIRTUAL_THREADS = Thread::startVirtualThread;
 
   private final String name;
   private final String prefix;
   private final FlotillaClient client;
   private final Duration timeToLive;
-  private final SerializationDelegate format;
+  private final SerializationDelegate serializer;
 
   /** A monitor for each key whose value is being loaded, so that other threads wait for it. */
   private final Map<String, Object> loading = new ConcurrentHashMap<>();
@@ -53,19 +53,19 @@ final class FlotillaCache extends AbstractValueAdaptingCache {
 
   FlotillaCache(
       String name,
-      String allCaches,
+      String basePrefix,
       FlotillaClient client,
       Duration timeToLive,
-      SerializationDelegate format) {
+      SerializationDelegate serializer) {
     super(true);
     this.name = name;
     this.prefix =
-        allCaches
-            + URLEncoder.encode(CacheKeys.name(name).orElseThrow(), StandardCharsets.UTF_8)
+        basePrefix
+            + URLEncoder.encode(CacheKeys.encode(name).orElseThrow(), StandardCharsets.UTF_8)
             + "/";
     this.client = client;
     this.timeToLive = timeToLive;
-    this.format = format;
+    this.serializer = serializer;
   }
 
   @Override
@@ -80,16 +80,16 @@ final class FlotillaCache extends AbstractValueAdaptingCache {
 
   @Override
   protected @Nullable Object lookup(Object key) {
-    return keyOf(key).flatMap(client::get).flatMap(this::read).orElse(null);
+    return keyOf(key).flatMap(client::get).flatMap(this::deserialize).orElse(null);
   }
 
   /**
    * Deserializes an entry, or returns empty if that fails, as when another version of the
    * application wrote the entry.
    */
-  private Optional<Object> read(StoredValue stored) {
+  private Optional<Object> deserialize(StoredValue stored) {
     try {
-      return Optional.of(format.deserializeFromByteArray(stored.bytes()));
+      return Optional.of(serializer.deserializeFromByteArray(stored.bytes()));
     } catch (IOException | RuntimeException | LinkageError e) {
       warnOnce("an entry cannot be read and counts as a miss", e);
       return Optional.empty();
@@ -138,14 +138,14 @@ final class FlotillaCache extends AbstractValueAdaptingCache {
   @Override
   @SuppressWarnings("NullAway") // A future of null means a cache miss.
   public CompletableFuture<?> retrieve(Object key) {
-    return CompletableFuture.supplyAsync(() -> get(key), BLOCKING);
+    return CompletableFuture.supplyAsync(() -> get(key), VIRTUAL_THREADS);
   }
 
   @Override
   @SuppressWarnings("NullAway") // The result is null only if the loader's is.
   public <T> CompletableFuture<T> retrieve(Object key, Supplier<CompletableFuture<T>> loader) {
     CompletableFuture<T> result = new CompletableFuture<>();
-    BLOCKING.execute(() -> {
+    VIRTUAL_THREADS.execute(() -> {
       try {
         result.complete(get(key, () -> loader.get().join()));
       } catch (ValueRetrievalException e) {
@@ -166,9 +166,9 @@ final class FlotillaCache extends AbstractValueAdaptingCache {
     keyOf(key)
         .ifPresent(stored -> {
           try {
-            client.execute(write(stored, value));
+            client.execute(putRequest(stored, value));
           } catch (NotAppliedException e) {
-            requireTooLarge(e);
+            rethrowUnlessTooLarge(e);
             client.delete(stored); // Remove the old value, which is stale.
           }
         });
@@ -178,12 +178,12 @@ final class FlotillaCache extends AbstractValueAdaptingCache {
    * Logs a rejection that was caused by the entry's size, and rethrows any other. The key and the
    * TTL are known to be valid, so {@code INVALID} means either the size or a missing permission.
    */
-  private void requireTooLarge(NotAppliedException refusal) {
-    if (refusal.reason() != Outcome.Reason.INVALID
-        || String.valueOf(refusal.getMessage()).startsWith("permission denied")) {
-      throw refusal;
+  private void rethrowUnlessTooLarge(NotAppliedException rejection) {
+    if (rejection.reason() != Outcome.Reason.INVALID
+        || String.valueOf(rejection.getMessage()).startsWith("permission denied")) {
+      throw rejection;
     }
-    warnOnce("a value is not stored", refusal);
+    warnOnce("a value is not stored", rejection);
   }
 
   @Override
@@ -192,7 +192,7 @@ final class FlotillaCache extends AbstractValueAdaptingCache {
     if (stored == null) {
       return null;
     }
-    Request.Put put = write(stored, value);
+    Request.Put put = putRequest(stored, value);
     Conditional<WriteResult> attempt = put.ifAbsent();
     // The loop retries only if another caller has changed the entry concurrently.
     for (int i = 0; i < MAX_ATTEMPTS; i++) {
@@ -201,11 +201,11 @@ final class FlotillaCache extends AbstractValueAdaptingCache {
           return null;
         }
       } catch (NotAppliedException e) {
-        requireTooLarge(e);
+        rethrowUnlessTooLarge(e);
         return get(key);
       }
       Optional<StoredValue> present = client.get(stored);
-      Optional<Object> readable = present.flatMap(this::read);
+      Optional<Object> readable = present.flatMap(this::deserialize);
       if (readable.isPresent()) {
         return toValueWrapper(readable.get());
       }
@@ -214,9 +214,10 @@ final class FlotillaCache extends AbstractValueAdaptingCache {
     throw new IllegalStateException("the entry " + stored + " changes too often");
   }
 
-  private Request.Put write(String stored, @Nullable Object value) {
+  private Request.Put putRequest(String stored, @Nullable Object value) {
     try {
-      return Request.put(stored, format.serializeToByteArray(toStoreValue(value))).ttl(timeToLive);
+      return Request.put(stored, serializer.serializeToByteArray(toStoreValue(value)))
+          .ttl(timeToLive);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -249,14 +250,14 @@ final class FlotillaCache extends AbstractValueAdaptingCache {
    * nothing is cached.
    */
   private Optional<String> keyOf(Object key) {
-    Optional<String> named = CacheKeys.name(key);
-    if (named.isEmpty()) {
+    Optional<String> encoded = CacheKeys.encode(key);
+    if (encoded.isEmpty()) {
       if (!CacheKeys.overrides(key.getClass(), "toString")) {
         throw new IllegalArgumentException(
             "a cache key needs an equals() or a toString() of its own: " + key.getClass());
       }
       warnOnce("a key is not cached, because a part of it has no value to compare", key.getClass());
     }
-    return named.map(prefix::concat);
+    return encoded.map(prefix::concat);
   }
 }

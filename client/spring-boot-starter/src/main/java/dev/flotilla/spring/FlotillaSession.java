@@ -58,7 +58,7 @@ public final class FlotillaSession implements Session {
    * Applies this session's changes to a newer stored version, and adopts the result as this
    * session's content.
    */
-  void mergeInto(FlotillaSession newer) {
+  void rebaseOnto(FlotillaSession newer) {
     MapSession merged = newer.content;
     merged.setId(getId());
     for (String name : changedAttributes) {
@@ -74,7 +74,7 @@ public final class FlotillaSession implements Session {
     revision = newer.revision;
   }
 
-  void saved(long newRevision) {
+  void markSaved(long newRevision) {
     storedId = getId();
     revision = newRevision;
     changed = false;

@@ -70,14 +70,14 @@ public final class FlotillaSessionRepository implements SessionRepository<Flotil
       if (newer == null) {
         return;
       }
-      session.mergeInto(newer);
+      session.rebaseOnto(newer);
     }
     throw new IllegalStateException("a session changes too often");
   }
 
   private boolean trySave(FlotillaSession session) {
     String storedId = session.storedId();
-    Request.Put put = write(session);
+    Request.Put put = putRequest(session);
     Optional<WriteResult> written;
     if (session.getId().equals(storedId)) {
       written = client.execute(put.ifRevision(session.revision()));
@@ -90,11 +90,11 @@ public final class FlotillaSessionRepository implements SessionRepository<Flotil
     } else {
       written = Optional.empty();
     }
-    written.ifPresent(result -> session.saved(result.revision()));
+    written.ifPresent(result -> session.markSaved(result.revision()));
     return written.isPresent();
   }
 
-  private Request.Put write(FlotillaSession session) {
+  private Request.Put putRequest(FlotillaSession session) {
     try {
       Request.Put put =
           Request.put(prefix + session.getId(), format.serializeToByteArray(session.content()));
@@ -111,7 +111,7 @@ public final class FlotillaSessionRepository implements SessionRepository<Flotil
         ? null
         : client
             .get(prefix + id)
-            .flatMap(this::read)
+            .flatMap(this::deserialize)
             .filter(found -> !found.isExpired())
             .orElse(null);
   }
@@ -120,7 +120,7 @@ public final class FlotillaSessionRepository implements SessionRepository<Flotil
    * Deserializes a session, or returns empty if that fails, as when another version of the
    * application wrote the session.
    */
-  private Optional<FlotillaSession> read(StoredValue stored) {
+  private Optional<FlotillaSession> deserialize(StoredValue stored) {
     try {
       MapSession content = (MapSession) format.deserializeFromByteArray(stored.bytes());
       return Optional.of(new FlotillaSession(content, stored.revision()));

@@ -12,11 +12,11 @@ import java.util.function.Supplier;
  * most once per second. This class is thread-safe.
  */
 final class TokenFile implements Supplier<String> {
-  private static final long READ_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long REFRESH_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final Path file;
   private volatile String token;
-  private volatile long readNanos = System.nanoTime();
+  private volatile long lastReadNanos = System.nanoTime();
 
   /**
    * Reads the initial token.
@@ -43,8 +43,8 @@ final class TokenFile implements Supplier<String> {
   @Override
   public String get() {
     long now = System.nanoTime();
-    if (now - readNanos > READ_NANOS) {
-      readNanos = now;
+    if (now - lastReadNanos > REFRESH_INTERVAL_NANOS) {
+      lastReadNanos = now;
       try {
         token = read(file);
       } catch (IOException e) {

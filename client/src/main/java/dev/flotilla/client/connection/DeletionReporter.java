@@ -1,6 +1,6 @@
 package dev.flotilla.client.connection;
 
-import dev.flotilla.net.AddressedChannels;
+import dev.flotilla.net.ChannelCache;
 import dev.flotilla.net.Network;
 import dev.flotilla.proto.admin.v1.AdminGrpc;
 import dev.flotilla.proto.admin.v1.MassDeletion;
@@ -21,7 +21,7 @@ public final class DeletionReporter implements AutoCloseable {
   private static final long TIMEOUT_SECONDS = 5;
   private static final long CLOSE_SECONDS = 1;
 
-  private final AddressedChannels channels;
+  private final ChannelCache channels;
   private final Supplier<List<String>> addresses;
   private volatile CompletableFuture<Void> lastReport = CompletableFuture.allOf();
 
@@ -31,7 +31,7 @@ public final class DeletionReporter implements AutoCloseable {
    * @param addresses supplies the nodes' current gRPC addresses
    */
   public DeletionReporter(Network network, Supplier<List<String>> addresses) {
-    this.channels = new AddressedChannels(network);
+    this.channels = new ChannelCache(network);
     this.addresses = addresses;
   }
 
@@ -56,7 +56,7 @@ public final class DeletionReporter implements AutoCloseable {
   private CompletableFuture<RecordDeletionReply> send(String address, MassDeletion deletion) {
     CompletableFuture<RecordDeletionReply> reply = new CompletableFuture<>();
     try {
-      AdminGrpc.newStub(channels.to(address))
+      AdminGrpc.newStub(channels.channelTo(address))
           .withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS)
           .recordDeletion(
               deletion,

@@ -96,25 +96,25 @@ final class ExchangeStream {
     @Override
     public void beforeStart(ClientCallStreamObserver<RequestBatch> stream) {
       requests = stream;
-      stream.setOnReadyHandler(() -> onLoop(listener::onReady));
+      stream.setOnReadyHandler(() -> runOnLoop(listener::onReady));
     }
 
     @Override
     public void onNext(ReplyBatch batch) {
-      onLoop(() -> listener.onReplies(batch.getRepliesList()));
+      runOnLoop(() -> listener.onReplies(batch.getRepliesList()));
     }
 
     @Override
     public void onError(Throwable failure) {
-      onLoop(() -> closeWith(Status.fromThrowable(failure)));
+      runOnLoop(() -> closeWith(Status.fromThrowable(failure)));
     }
 
     @Override
     public void onCompleted() {
-      onLoop(() -> closeWith(Status.UNAVAILABLE.withDescription("the node ended the stream")));
+      runOnLoop(() -> closeWith(Status.UNAVAILABLE.withDescription("the node ended the stream")));
     }
 
-    private void onLoop(Runnable action) {
+    private void runOnLoop(Runnable action) {
       if (loop.inEventLoop()) {
         if (!closed) {
           action.run();
@@ -122,7 +122,7 @@ final class ExchangeStream {
         return;
       }
       try {
-        loop.execute(() -> onLoop(action));
+        loop.execute(() -> runOnLoop(action));
       } catch (RejectedExecutionException loopsEnded) {
         // The network was closed after all its clients; no request waits for this callback.
         channel.shutdownNow();

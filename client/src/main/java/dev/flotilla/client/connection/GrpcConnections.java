@@ -103,16 +103,16 @@ public final class GrpcConnections implements NodeConnections {
       if (address.isEmpty()) {
         return;
       }
-      Connections present = clients.get(node);
-      if (present == null || !present.small.address().equals(address)) {
+      Connections existing = clients.get(node);
+      if (existing == null || !existing.small.address().equals(address)) {
         clients.put(
             node,
             new Connections(
                 new NodeClient(address, options, network),
                 new NodeClient(address, options.forLargeAnswers(), network)));
         log.debug("node n{} has the address {}", node, address);
-        if (present != null) {
-          drain(present);
+        if (existing != null) {
+          drain(existing);
         }
       }
     });

@@ -149,12 +149,12 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
 
   // Shared with submitting threads.
   private final ConcurrentLinkedQueue<PendingRequest> submitted = new ConcurrentLinkedQueue<>();
-  private final AtomicBoolean woken = new AtomicBoolean();
+  private final AtomicBoolean drainScheduled = new AtomicBoolean();
   private final AtomicInteger outstanding = new AtomicInteger();
   private volatile boolean closed;
   private volatile boolean connected;
   private final Pings pings = new Pings(System.nanoTime());
-  private volatile boolean wantsPing;
+  private volatile boolean pingRequested;
 
   // Used by the event loop only.
   private final ArrayDeque<PendingRequest> unsent = new ArrayDeque<>();
@@ -165,7 +165,7 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
   private final ExchangeStream.Listener streamListener = new StreamListener();
   private @Nullable ExchangeStream stream;
   private boolean clusterIdSent;
-  private boolean ticking;
+  private boolean tickScheduled;
   private long lastIdAtTick;
 
   /** The next tick, when it is postponed because only long polls are pending. */
@@ -213,11 +213,11 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
   @Override
   public long roundTripNanos() {
     long nanos = pings.roundTripNanos();
-    if (nanos >= RoundTrip.NEAR_NANOS
+    if (nanos >= RoundTrip.LOCAL_LIMIT_NANOS
         && connected
-        && !wantsPing
+        && !pingRequested
         && pings.isDue(System.nanoTime())) {
-      wantsPing = true;
+      pingRequested = true;
       wake();
     }
     return nanos;
@@ -277,14 +277,14 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
   }
 
   private void wake() {
-    if (woken.get() || !woken.compareAndSet(false, true)) {
+    if (drainScheduled.get() || !drainScheduled.compareAndSet(false, true)) {
       return;
     }
     try {
       loop.execute(this::drain);
     } catch (RejectedExecutionException networkClosed) {
       closed = true;
-      woken.set(false);
+      drainScheduled.set(false);
       for (PendingRequest r = submitted.poll(); r != null; r = submitted.poll()) {
         finish(r, notApplied(ErrorCode.ERROR_CODE_UNAVAILABLE, "this client is closed"));
       }
@@ -295,28 +295,28 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
 
   private void drain() {
     // Cleared first: a request enqueued after this wakes the loop again.
-    woken.set(false);
+    drainScheduled.set(false);
     for (PendingRequest r = submitted.poll(); r != null; r = submitted.poll()) {
       deadlines.add(r, r.deadlineNanos());
       unsent.add(r);
     }
-    tickLater();
-    pump();
-    if (wantsPing) {
-      pingAlone();
-      wantsPing = false;
+    scheduleTick();
+    sendQueued();
+    if (pingRequested) {
+      sendPing();
+      pingRequested = false;
     }
   }
 
-  private void pingAlone() {
+  private void sendPing() {
     long now = System.nanoTime();
     if (connected && stream != null && stream.isReady() && pings.isDue(now)) {
-      pings.sent(now);
+      pings.onSent(now);
       stream.send(RequestBatch.newBuilder().setPing(true).build());
     }
   }
 
-  private void pump() {
+  private void sendQueued() {
     if (closed) {
       failUnsent("this client is closed");
       return;
@@ -345,7 +345,7 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
       return false;
     }
     clusterIdSent = false;
-    pings.lost();
+    pings.onReconnect();
     ExchangeStream dialed = new ExchangeStream(network, address, loop, streamListener);
     stream = dialed;
     dialed.start(options.control);
@@ -373,16 +373,16 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
       sent.put(lastId, next);
     }
     if (batch.getRequestsCount() > 0 && pings.isDue(now)) {
-      pings.sent(now);
+      pings.onSent(now);
       batch.setPing(true);
     }
     return batch.build();
   }
 
-  private void failUnsent(String why) {
+  private void failUnsent(String reason) {
     for (PendingRequest r = unsent.poll(); r != null; r = unsent.poll()) {
       if (!r.isCompleted()) {
-        finish(r, r.withoutAnswer(ErrorCode.ERROR_CODE_UNAVAILABLE, why));
+        finish(r, r.noResponseReply(ErrorCode.ERROR_CODE_UNAVAILABLE, reason));
       }
     }
   }
@@ -398,34 +398,34 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
     }
   }
 
-  private void tickLater() {
+  private void scheduleTick() {
     if (postponedTick != null) {
       postponedTick.cancel(false);
       postponedTick = null;
     }
-    if (!ticking && deadlines.size() > 0) {
-      ticking = true;
+    if (!tickScheduled && deadlines.size() > 0) {
+      tickScheduled = true;
       loop.schedule(this::tick, TICK_NANOS, TimeUnit.NANOSECONDS);
     }
   }
 
   private void tick() {
-    ticking = false;
+    tickScheduled = false;
     postponedTick = null;
     deadlines.advance(System.nanoTime(), this::expire);
     // A node that does not read must not make this client keep the requests that timed out.
     while (!unsent.isEmpty() && unsent.getFirst().isCompleted()) {
       unsent.removeFirst();
     }
-    if (!ticking && lastId == lastIdAtTick && unsent.isEmpty() && deadlines.size() > 0) {
+    if (!tickScheduled && lastId == lastIdAtTick && unsent.isEmpty() && deadlines.size() > 0) {
       long nanos = Math.min(deadlines.nanosToNext(System.nanoTime()), MAX_TICK_NANOS);
       postponedTick = loop.schedule(this::tick, nanos, TimeUnit.NANOSECONDS);
     } else {
-      tickLater();
+      scheduleTick();
     }
     lastIdAtTick = lastId;
     if (!unsent.isEmpty()) {
-      pump();
+      sendQueued();
     }
     closeWhenIdle();
   }
@@ -436,11 +436,11 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
       return;
     }
     idleCheckScheduled = true;
-    long idleSince = lastId;
+    long lastIdWhenIdle = lastId;
     loop.schedule(
         () -> {
           idleCheckScheduled = false;
-          if (stream != null && lastId == idleSince && isIdle()) {
+          if (stream != null && lastId == lastIdWhenIdle && isIdle()) {
             stream.abandon();
             stream = null;
             connected = false;
@@ -457,13 +457,13 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
       sent.remove(request.id());
     }
     String message = "no answer from " + address + " in time";
-    finish(request, request.withoutAnswer(ErrorCode.ERROR_CODE_TIMEOUT, message));
+    finish(request, request.noResponseReply(ErrorCode.ERROR_CODE_TIMEOUT, message));
   }
 
   private final class StreamListener implements ExchangeStream.Listener {
     @Override
     public void onReady() {
-      pump();
+      sendQueued();
     }
 
     @Override
@@ -478,14 +478,14 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
         if (request != null) {
           finish(request, reply);
         } else if (reply.getId() == 0) {
-          pings.answered(System.nanoTime());
-          if (pings.isUnsettled()) {
-            pingAlone();
+          pings.onReply(System.nanoTime());
+          if (pings.isWarmingUp()) {
+            sendPing();
           }
         }
       }
       if (!unsent.isEmpty()) {
-        pump();
+        sendQueued();
       }
       closeWhenIdle();
     }
@@ -507,7 +507,7 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
       // The service ends a stream with FAILED_PRECONDITION only if it accepted no request from it.
       boolean refused = status.getCode() == Status.Code.FAILED_PRECONDITION;
       failSent(refused, reason);
-      pump();
+      sendQueued();
     }
   }
 
@@ -521,7 +521,7 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
           request,
           refused
               ? notApplied(ErrorCode.ERROR_CODE_UNAVAILABLE, message)
-              : request.withoutAnswer(ErrorCode.ERROR_CODE_UNAVAILABLE, message));
+              : request.noResponseReply(ErrorCode.ERROR_CODE_UNAVAILABLE, message));
     }
   }
 

@@ -76,17 +76,17 @@ final class PendingRequest extends DeadlineWheel.Item {
    * Returns the reply to report when the node did not respond. A command passed to a stream may
    * have reached the log, so its outcome is unknown. All other requests were not applied.
    */
-  Reply withoutAnswer(ErrorCode error, String message) {
+  Reply noResponseReply(ErrorCode error, String message) {
     return consistency == null && id != 0
-        ? refusal(Outcome.OUTCOME_UNKNOWN, error, message)
+        ? errorReply(Outcome.OUTCOME_UNKNOWN, error, message)
         : notApplied(error, message);
   }
 
   static Reply notApplied(ErrorCode error, String message) {
-    return refusal(Outcome.OUTCOME_NOT_APPLIED, error, message);
+    return errorReply(Outcome.OUTCOME_NOT_APPLIED, error, message);
   }
 
-  private static Reply refusal(Outcome outcome, ErrorCode error, String message) {
+  private static Reply errorReply(Outcome outcome, ErrorCode error, String message) {
     return Reply.newBuilder().setOutcome(outcome).setError(error).setMessage(message).build();
   }
 

@@ -15,18 +15,18 @@ final class Pings {
    * The number of samples needed before a long round trip is trusted, because a process that has
    * just started is slow.
    */
-  private static final int FIRST_PINGS = 4;
+  private static final int WARM_UP_PINGS = 4;
 
   /**
    * The ping interval after the warm-up samples. It starts short and doubles, because the process
    * may still be warming up.
    */
-  private static final long FIRST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long FIRST_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private static final int MAX_DOUBLINGS = 8;
 
-  private final RoundTrip trip = new RoundTrip();
-  private int answers;
+  private final RoundTrip roundTrip = new RoundTrip();
+  private int replyCount;
 
   /**
    * Whether a sample has shown the node to be in the same data centre. Slow samples do not clear
@@ -35,7 +35,7 @@ final class Pings {
   private boolean isNear;
 
   private long sentNanos;
-  private volatile boolean isOpen;
+  private volatile boolean inFlight;
   private volatile long dueNanos;
   private volatile long roundTripNanos;
 
@@ -49,43 +49,43 @@ final class Pings {
   }
 
   boolean isDue(long nowNanos) {
-    return !isOpen && nowNanos - dueNanos >= 0;
+    return !inFlight && nowNanos - dueNanos >= 0;
   }
 
   /**
    * Returns whether more warm-up samples are needed, so the next ping should not wait for a
    * request.
    */
-  boolean isUnsettled() {
-    return answers > 0 && roundTripNanos == 0;
+  boolean isWarmingUp() {
+    return replyCount > 0 && roundTripNanos == 0;
   }
 
-  void sent(long nowNanos) {
-    isOpen = true;
+  void onSent(long nowNanos) {
+    inFlight = true;
     sentNanos = nowNanos;
   }
 
-  void answered(long nowNanos) {
-    if (!isOpen) {
+  void onReply(long nowNanos) {
+    if (!inFlight) {
       return;
     }
-    trip.add(nowNanos, nowNanos - sentNanos);
-    answers = Math.min(answers + 1, FIRST_PINGS + MAX_DOUBLINGS);
-    boolean looksNear = trip.distanceNanos() == 0;
+    roundTrip.add(nowNanos, nowNanos - sentNanos);
+    replyCount = Math.min(replyCount + 1, WARM_UP_PINGS + MAX_DOUBLINGS);
+    boolean looksNear = roundTrip.distanceNanos() == 0;
     // Only the current sample proves that the node is near; older ones may be from another stream.
     isNear |= RoundTrip.distance(nowNanos - sentNanos) == 0;
-    if (isNear || answers >= FIRST_PINGS || roundTripNanos != 0) {
-      roundTripNanos = isNear && !looksNear ? roundTripNanos : trip.nanos();
-      long pause = FIRST_PAUSE_NANOS << Math.max(0, answers - FIRST_PINGS);
+    if (isNear || replyCount >= WARM_UP_PINGS || roundTripNanos != 0) {
+      roundTripNanos = isNear && !looksNear ? roundTripNanos : roundTrip.nanos();
+      long pause = FIRST_INTERVAL_NANOS << Math.max(0, replyCount - WARM_UP_PINGS);
       dueNanos =
           nowNanos + (isNear ? RoundTrip.PERIOD_NANOS : Math.min(pause, RoundTrip.PERIOD_NANOS));
     }
-    isOpen = false;
+    inFlight = false;
   }
 
   /** Forgets the outstanding ping, whose reply cannot arrive on the new stream. */
-  void lost() {
+  void onReconnect() {
     isNear = false;
-    isOpen = false;
+    inFlight = false;
   }
 }

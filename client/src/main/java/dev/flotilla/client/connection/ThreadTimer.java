@@ -17,9 +17,9 @@ public final class ThreadTimer implements Timer, AutoCloseable {
 
   private static final int WHEEL_BUCKETS = 1_024;
   private static final long TICK_NANOS = 1_000_000L;
-  private static final Cancellable NOTHING = () -> {};
+  private static final Cancellable NO_OP = () -> {};
 
-  private final PeriodicTask runs = Tasks.PROCESS.named("timer");
+  private final PeriodicTask taskRunner = Tasks.PROCESS.named("timer");
   private final Thread thread;
 
   // Guarded by this.
@@ -60,7 +60,7 @@ public final class ThreadTimer implements Timer, AutoCloseable {
     synchronized (this) {
       if (closed) {
         // Pending requests are answered by the connections, which are closed too.
-        return NOTHING;
+        return NO_OP;
       }
       wheel.add(task, dueNanos);
       earlier = dueNanos - wakeNanos < 0;
@@ -90,7 +90,7 @@ public final class ThreadTimer implements Timer, AutoCloseable {
       if (due.isEmpty()) {
         LockSupport.parkNanos(this, sleepNanos);
       }
-      due.forEach(task -> runs.run(task.action::run));
+      due.forEach(task -> taskRunner.run(task.action::run));
       due.clear();
     }
   }

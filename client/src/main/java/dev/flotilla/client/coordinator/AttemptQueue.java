@@ -36,16 +36,17 @@ public final class AttemptQueue {
    * How long an attempt may hold its keys, so that one that waits for an unhealthy group does not
    * block the others.
    */
-  static final long MAX_TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+  static final long MAX_HOLD_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-  private static final Comparator<Turn> OLDEST_FIRST = Comparator.comparingLong(turn -> turn.age);
+  private static final Comparator<Ticket> OLDEST_FIRST =
+      Comparator.comparingLong(ticket -> ticket.arrivalOrder);
 
   private final RouterEnvironment.Timer timer;
   private final LongSupplier distanceNanos;
 
   // Guarded by this, as are the fields of the key queues and tickets.
-  private final Map<ByteString, Line> lines = new HashMap<>();
-  private final Queue<Turn> granted = new ArrayDeque<>();
+  private final Map<ByteString, KeyQueue> queues = new HashMap<>();
+  private final Queue<Ticket> granted = new ArrayDeque<>();
   private boolean starting;
 
   public AttemptQueue(RouterEnvironment.Timer timer) {
@@ -63,65 +64,65 @@ public final class AttemptQueue {
   }
 
   /** The holders and waiters of one key. */
-  private static final class Line {
+  private static final class KeyQueue {
     final ByteString key;
-    final NavigableSet<Turn> toLock = new TreeSet<>(OLDEST_FIRST);
-    final NavigableSet<Turn> toShare = new TreeSet<>(OLDEST_FIRST);
+    final NavigableSet<Ticket> exclusiveWaiters = new TreeSet<>(OLDEST_FIRST);
+    final NavigableSet<Ticket> sharedWaiters = new TreeSet<>(OLDEST_FIRST);
     boolean locked;
     int sharers;
 
-    Line(ByteString key) {
+    KeyQueue(ByteString key) {
       this.key = key;
     }
 
-    boolean mayShare(Turn turn) {
-      return !locked && toLock.lower(turn) == null;
+    boolean mayShare(Ticket ticket) {
+      return !locked && exclusiveWaiters.lower(ticket) == null;
     }
 
-    boolean mayLock(Turn turn) {
-      return mayShare(turn) && sharers == 0 && toShare.lower(turn) == null;
+    boolean mayLock(Ticket ticket) {
+      return mayShare(ticket) && sharers == 0 && sharedWaiters.lower(ticket) == null;
     }
 
     /** Returns the waiters that this key does not block. Their other keys may still block them. */
-    Collection<Turn> nextTurns() {
+    Collection<Ticket> unblockedWaiters() {
       if (locked) {
         return List.of();
       }
-      if (toLock.isEmpty()) {
-        return toShare;
+      if (exclusiveWaiters.isEmpty()) {
+        return sharedWaiters;
       }
-      Collection<Turn> older = toShare.headSet(toLock.first());
-      return older.isEmpty() ? List.of(toLock.first()) : older;
+      Collection<Ticket> older = sharedWaiters.headSet(exclusiveWaiters.first());
+      return older.isEmpty() ? List.of(exclusiveWaiters.first()) : older;
     }
 
     boolean isUnused() {
-      return !locked && sharers == 0 && toLock.isEmpty() && toShare.isEmpty();
+      return !locked && sharers == 0 && exclusiveWaiters.isEmpty() && sharedWaiters.isEmpty();
     }
   }
 
   /** An attempt's request for its keys, either waiting or granted. */
-  public final class Turn {
-    private final long age;
-    private final CompletableFuture<Boolean> begun = new CompletableFuture<>();
-    private List<Line> locks = List.of();
-    private List<Line> shares = List.of();
+  public final class Ticket {
+    private final long arrivalOrder;
+    private final CompletableFuture<Boolean> whenGranted = new CompletableFuture<>();
+    private List<KeyQueue> locks = List.of();
+    private List<KeyQueue> shares = List.of();
     private boolean waiting = true;
-    private @Nullable Cancellable alarm;
+    private @Nullable Cancellable timeout;
 
-    private Turn(long age) {
-      this.age = age;
+    private Ticket(long arrivalOrder) {
+      this.arrivalOrder = arrivalOrder;
     }
 
     /**
      * Returns a future that completes with true when the keys are granted, or with false on
      * timeout.
      */
-    public CompletableFuture<Boolean> begun() {
-      return begun;
+    public CompletableFuture<Boolean> whenGranted() {
+      return whenGranted;
     }
 
     /** Releases the shared keys. Call when the attempt will send no more Commits. */
-    void leaveSharedKeys() {
+    void releaseSharedKeys() {
       synchronized (AttemptQueue.this) {
         release(this, false);
       }
@@ -136,7 +137,7 @@ public final class AttemptQueue {
       Cancellable armed;
       synchronized (AttemptQueue.this) {
         release(this, true);
-        armed = alarm;
+        armed = timeout;
       }
       if (armed != null) {
         armed.cancel();
@@ -145,97 +146,97 @@ public final class AttemptQueue {
     }
 
     private boolean mayBegin() {
-      return locks.stream().allMatch(line -> line.mayLock(this))
-          && shares.stream().allMatch(line -> line.mayShare(this));
+      return locks.stream().allMatch(queue -> queue.mayLock(this))
+          && shares.stream().allMatch(queue -> queue.mayShare(this));
     }
   }
 
   /**
    * Requests keys for an attempt.
    *
-   * @param age lower for older transactions; must be unique among the waiting tickets
+   * @param arrivalOrder lower for older transactions; must be unique among the waiting tickets
    * @param toLock the keys to hold exclusively, disjoint from {@code toShare}
    */
-  public Turn enter(
-      long age, List<ByteString> toLock, List<ByteString> toShare, long patienceNanos) {
-    Turn turn = new Turn(age);
-    boolean atOnce;
+  public Ticket enter(
+      long arrivalOrder, List<ByteString> toLock, List<ByteString> toShare, long timeoutNanos) {
+    Ticket ticket = new Ticket(arrivalOrder);
+    boolean immediate;
     synchronized (this) {
-      turn.locks = linesOf(toLock);
-      turn.shares = linesOf(toShare);
-      atOnce = turn.mayBegin();
-      if (atOnce) {
-        take(turn);
+      ticket.locks = queuesOf(toLock);
+      ticket.shares = queuesOf(toShare);
+      immediate = ticket.mayBegin();
+      if (immediate) {
+        grant(ticket);
       } else {
-        turn.locks.forEach(line -> line.toLock.add(turn));
-        turn.shares.forEach(line -> line.toShare.add(turn));
+        ticket.locks.forEach(queue -> queue.exclusiveWaiters.add(ticket));
+        ticket.shares.forEach(queue -> queue.sharedWaiters.add(ticket));
       }
     }
-    if (atOnce) {
-      start(turn);
+    if (immediate) {
+      start(ticket);
     } else {
-      Cancellable alarm = timer.after(patienceNanos, () -> giveUp(turn));
-      var unused = turn.begun.thenRun(alarm::cancel);
+      Cancellable timeout = timer.after(timeoutNanos, () -> giveUp(ticket));
+      var unused = ticket.whenGranted.thenRun(timeout::cancel);
     }
-    return turn;
+    return ticket;
   }
 
-  private List<Line> linesOf(List<ByteString> keys) {
-    List<Line> found = new ArrayList<>(keys.size());
+  private List<KeyQueue> queuesOf(List<ByteString> keys) {
+    List<KeyQueue> found = new ArrayList<>(keys.size());
     for (ByteString key : new LinkedHashSet<>(keys)) {
-      found.add(lines.computeIfAbsent(key, Line::new));
+      found.add(queues.computeIfAbsent(key, KeyQueue::new));
     }
     return found;
   }
 
-  private static void stopWaiting(Turn turn) {
-    turn.waiting = false;
-    turn.locks.forEach(line -> line.toLock.remove(turn));
-    turn.shares.forEach(line -> line.toShare.remove(turn));
+  private static void stopWaiting(Ticket ticket) {
+    ticket.waiting = false;
+    ticket.locks.forEach(queue -> queue.exclusiveWaiters.remove(ticket));
+    ticket.shares.forEach(queue -> queue.sharedWaiters.remove(ticket));
   }
 
-  private static void take(Turn turn) {
-    stopWaiting(turn);
-    turn.locks.forEach(line -> line.locked = true);
-    turn.shares.forEach(line -> line.sharers++);
+  private static void grant(Ticket ticket) {
+    stopWaiting(ticket);
+    ticket.locks.forEach(queue -> queue.locked = true);
+    ticket.shares.forEach(queue -> queue.sharers++);
   }
 
-  private void giveUp(Turn turn) {
+  private void giveUp(Ticket ticket) {
     synchronized (this) {
-      if (!turn.waiting) {
+      if (!ticket.waiting) {
         return;
       }
-      stopWaiting(turn);
-      turn.locks.forEach(this::advance);
-      turn.shares.forEach(this::advance);
-      turn.locks = List.of();
-      turn.shares = List.of();
+      stopWaiting(ticket);
+      ticket.locks.forEach(this::grantWaiters);
+      ticket.shares.forEach(this::grantWaiters);
+      ticket.locks = List.of();
+      ticket.shares = List.of();
     }
-    turn.begun.complete(false);
+    ticket.whenGranted.complete(false);
     startGranted();
   }
 
-  private void release(Turn turn, boolean withLocks) {
-    List<Line> freed = new ArrayList<>(turn.shares);
-    turn.shares.forEach(line -> line.sharers--);
-    turn.shares = List.of();
+  private void release(Ticket ticket, boolean withLocks) {
+    List<KeyQueue> freed = new ArrayList<>(ticket.shares);
+    ticket.shares.forEach(queue -> queue.sharers--);
+    ticket.shares = List.of();
     if (withLocks) {
-      freed.addAll(turn.locks);
-      turn.locks.forEach(line -> line.locked = false);
-      turn.locks = List.of();
+      freed.addAll(ticket.locks);
+      ticket.locks.forEach(queue -> queue.locked = false);
+      ticket.locks = List.of();
     }
-    freed.forEach(this::advance);
+    freed.forEach(this::grantWaiters);
   }
 
-  private void advance(Line line) {
-    if (line.isUnused()) {
-      lines.remove(line.key);
+  private void grantWaiters(KeyQueue queue) {
+    if (queue.isUnused()) {
+      queues.remove(queue.key);
       return;
     }
-    for (Turn turn : List.copyOf(line.nextTurns())) {
-      if (turn.mayBegin()) {
-        take(turn);
-        granted.add(turn);
+    for (Ticket ticket : List.copyOf(queue.unblockedWaiters())) {
+      if (ticket.mayBegin()) {
+        grant(ticket);
+        granted.add(ticket);
       }
     }
   }
@@ -251,27 +252,27 @@ public final class AttemptQueue {
       }
       starting = true;
     }
-    for (Turn turn = nextGranted(); turn != null; turn = nextGranted()) {
-      start(turn);
+    for (Ticket ticket = nextGranted(); ticket != null; ticket = nextGranted()) {
+      start(ticket);
     }
   }
 
-  private synchronized @Nullable Turn nextGranted() {
+  private synchronized @Nullable Ticket nextGranted() {
     starting = !granted.isEmpty();
     return granted.poll();
   }
 
-  private void start(Turn turn) {
-    long turnNanos = MAX_TURN_NANOS + Coordinator.ATTEMPT_ROUND_TRIPS * distanceNanos.getAsLong();
-    Cancellable alarm = timer.after(turnNanos, turn::end);
+  private void start(Ticket ticket) {
+    long holdNanos = MAX_HOLD_NANOS + Coordinator.ATTEMPT_ROUND_TRIPS * distanceNanos.getAsLong();
+    Cancellable timeout = timer.after(holdNanos, ticket::end);
     synchronized (this) {
-      turn.alarm = alarm;
+      ticket.timeout = timeout;
     }
-    turn.begun.complete(true);
+    ticket.whenGranted.complete(true);
   }
 
   /** Returns the number of keys that some attempt holds or waits for. */
-  synchronized int keys() {
-    return lines.size();
+  synchronized int keyCount() {
+    return queues.size();
   }
 }

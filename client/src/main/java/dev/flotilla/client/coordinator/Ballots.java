@@ -16,17 +16,17 @@ final class Ballots {
    * The highest ballot that the clock adopts. Elapsed time alone never reaches this value, and
    * adopting higher ballots could push the fences of all slots to their maximum.
    */
-  private static final long MAX_FOLLOWED = TxnLimits.MAX_BALLOT / 2;
+  private static final long MAX_ADOPTED = TxnLimits.MAX_BALLOT / 2;
 
   private final RouterEnvironment.Ticker ticker;
 
   // Guarded by this.
   private long ballot;
-  private long atNanos;
+  private long lastTickNanos;
 
   Ballots(RouterEnvironment.Ticker ticker) {
     this.ticker = ticker;
-    this.atNanos = ticker.nanoTime();
+    this.lastTickNanos = ticker.nanoTime();
   }
 
   /** Returns a ballot higher than all that were issued or adopted. */
@@ -35,16 +35,16 @@ final class Ballots {
     return ++ballot;
   }
 
-  synchronized void follow(long seen) {
+  synchronized void observe(long seen) {
     advance();
-    if (seen <= MAX_FOLLOWED) {
+    if (seen <= MAX_ADOPTED) {
       ballot = Math.max(ballot, seen);
     }
   }
 
   private void advance() {
-    long micros = TimeUnit.NANOSECONDS.toMicros(Math.max(0, ticker.nanoTime() - atNanos));
+    long micros = TimeUnit.NANOSECONDS.toMicros(Math.max(0, ticker.nanoTime() - lastTickNanos));
     ballot += micros;
-    atNanos += TimeUnit.MICROSECONDS.toNanos(micros);
+    lastTickNanos += TimeUnit.MICROSECONDS.toNanos(micros);
   }
 }

@@ -40,7 +40,7 @@ public final class Coordinator implements TxnService {
    */
   private static final long MAX_OPEN_BYTES = 2 * StepRouter.MAX_IN_FLIGHT_BYTES;
 
-  private static final int OPEN_PER_IN_FLIGHT = 4;
+  private static final int OPEN_LIMIT_FACTOR = 4;
 
   /**
    * The approximate memory overhead of an operation beyond its key and value, including its queue
@@ -75,12 +75,12 @@ public final class Coordinator implements TxnService {
     this.queue = new AttemptQueue(router.timer(), router::distanceNanos);
     this.steps = new RoutedLockSteps(router);
     this.decisions = new ForgetQueue(steps, router.timer());
-    this.maxOpen = (long) OPEN_PER_IN_FLIGHT * router.maxInFlightPerGroup();
+    this.maxOpen = (long) OPEN_LIMIT_FACTOR * router.maxInFlightPerGroup();
   }
 
   @Override
   public CompletableFuture<KvAnswer> execute(KvRequest.Txn txn, CallOptions options) {
-    KvAnswer invalid = txn.refusal(router.level());
+    KvAnswer invalid = txn.validate(router.level());
     if (invalid != null) {
       return CompletableFuture.completedFuture(invalid);
     }
@@ -88,20 +88,21 @@ public final class Coordinator implements TxnService {
       return CompletableFuture.completedFuture(new KvAnswer.Committed(0, 0, List.of()));
     }
     TxnPlan plan = new TxnPlan(txn);
-    if (txn.mode() == KvRequest.Txn.Mode.END_CLAIMS) {
-      return endClaims(plan, options.timeoutNanos());
+    if (txn.mode() == KvRequest.Txn.Mode.RELEASE_RESERVATIONS) {
+      return releaseReservations(plan, options.timeoutNanos());
     }
     TxnCall call = new TxnCall(this, plan, options);
     long bytes = txn.bytes() + (long) BYTES_PER_OP * txn.ops().size();
     if (!admit(bytes)) {
       Failed failed =
           closed
-              ? plan.failed(router, FailureCode.UNAVAILABLE, CLOSED)
-              : plan.failed(router, FailureCode.OVERLOADED, "too many transactions are in flight");
+              ? plan.localFailure(router, FailureCode.UNAVAILABLE, CLOSED)
+              : plan.localFailure(
+                  router, FailureCode.OVERLOADED, "too many transactions are in flight");
       router.events().refused(txn.op(), failed);
       return CompletableFuture.completedFuture(failed);
     }
-    var unused = call.ended().thenRun(() -> leave(bytes));
+    var unused = call.whenFinished().thenRun(() -> release(bytes));
     // Returns a copy, because a caller may complete its future, and the call must still finish.
     return call.start().copy();
   }
@@ -110,8 +111,8 @@ public final class Coordinator implements TxnService {
    * Releases the reservations (advisory holds on contended keys, "claims" on the wire) of a batch
    * of commands. The responses are ignored, because reservations soon expire anyway.
    */
-  private CompletableFuture<KvAnswer> endClaims(TxnPlan plan, long timeoutNanos) {
-    Snapshot.Builder end = plan.claiming(Snapshot.newBuilder().setEndsClaims(true));
+  private CompletableFuture<KvAnswer> releaseReservations(TxnPlan plan, long timeoutNanos) {
+    Snapshot.Builder end = plan.withReservation(Snapshot.newBuilder().setEndsClaims(true));
     long deadlineNanos = router.now() + timeoutNanos;
     return CompletableFuture.allOf(
             plan.parts(router.slots()).stream()
@@ -130,7 +131,7 @@ public final class Coordinator implements TxnService {
     return true;
   }
 
-  private void leave(long bytes) {
+  private void release(long bytes) {
     synchronized (this) {
       open--;
       openBytes -= bytes;

@@ -60,10 +60,10 @@ final class ForgetQueue {
       batch = List.copyOf(waiting);
       waiting.clear();
     }
-    return steps.forget(batch, Coordinator.CLEAN_UP_NANOS).thenRun(() -> ended(batch.size()));
+    return steps.forget(batch, Coordinator.CLEAN_UP_NANOS).thenRun(() -> onFlushed(batch.size()));
   }
 
-  private synchronized void ended(int decisions) {
+  private synchronized void onFlushed(int decisions) {
     count -= decisions;
   }
 }

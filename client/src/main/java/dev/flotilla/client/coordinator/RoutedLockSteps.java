@@ -37,9 +37,9 @@ record RoutedLockSteps(StepRouter router) {
    */
   CompletableFuture<Boolean> resolve(Attempt attempt, List<SlotLock> locks, long timeoutNanos) {
     Function<List<SlotLock>, Command.Builder> resolve =
-        some ->
+        chunk ->
             Command.newBuilder()
-                .setResolve(Resolve.newBuilder().setAttempt(attempt).addAllLocks(some));
+                .setResolve(Resolve.newBuilder().setAttempt(attempt).addAllLocks(chunk));
     return new Delivery<>(SlotLock::getSlot, resolve, timeoutNanos).send(locks);
   }
 
@@ -49,7 +49,7 @@ record RoutedLockSteps(StepRouter router) {
    */
   CompletableFuture<Boolean> forget(List<Attempt> attempts, long timeoutNanos) {
     Function<List<Attempt>, Command.Builder> forget =
-        some -> Command.newBuilder().setForget(Forget.newBuilder().addAllAttempts(some));
+        chunk -> Command.newBuilder().setForget(Forget.newBuilder().addAllAttempts(chunk));
     return new Delivery<>(Attempt::getAnchorSlot, forget, timeoutNanos).send(attempts);
   }
 
@@ -98,15 +98,15 @@ record RoutedLockSteps(StepRouter router) {
             if (answer instanceof StepAnswer confirmed && confirmed.isOk()) {
               return CompletableFuture.completedFuture(true);
             }
-            return mayPassLater(answer)
+            return isRetryable(answer)
                 ? sendAfterPause(items)
                 : CompletableFuture.completedFuture(false);
           });
     }
 
-    private static boolean mayPassLater(GroupAnswer answer) {
+    private static boolean isRetryable(GroupAnswer answer) {
       return answer instanceof StepAnswer refused
-          ? refused.obstacle() != null
+          ? refused.retryReason() != null
           : ((KvAnswer.Failed) answer).code().retryable();
     }
 

@@ -35,7 +35,7 @@ final class SnapshotCall {
    * The number of sub-records (such as a collection's pages, "parts" on the wire) that usually fit
    * in a small response, at about 2 KiB each.
    */
-  private static final int MAX_SMALL_PARTS = 8;
+  private static final int MAX_INLINE_SUB_RECORDS = 8;
 
   /**
    * How long to retry locked keys before falling back to a locking read. Most locks end sooner, but
@@ -56,19 +56,19 @@ final class SnapshotCall {
     this.plan = plan;
     this.deadline = deadline;
     this.startNanos = router.now();
-    this.valueBytes = firstLimit(plan.ops(), plan.valueLimit());
+    this.valueBytes = initialValueLimit(plan.ops(), plan.valueLimit());
   }
 
   /**
    * Returns the limit on value bytes to try first. Most responses are small, and nodes serve few
    * requests for large ones at a time.
    */
-  static int firstLimit(List<Command> reads, int limit) {
+  static int initialValueLimit(List<Command> reads, int limit) {
     long parts = 0;
     for (Command read : reads) {
       parts += read.getRead().getPartsCount();
     }
-    return parts > MAX_SMALL_PARTS ? limit : Math.min(limit, KvRequest.INLINE_BYTES);
+    return parts > MAX_INLINE_SUB_RECORDS ? limit : Math.min(limit, KvRequest.INLINE_BYTES);
   }
 
   /**
@@ -77,19 +77,19 @@ final class SnapshotCall {
    */
   CompletableFuture<Optional<KvAnswer>> run() {
     List<TxnPart> parts = plan.parts(router.slots());
-    return round(
+    return runRound(
         parts,
         false,
         first ->
             parts.size() == 1
-                ? answer(parts, first)
-                : round(parts, true, second -> compare(parts, first, second)));
+                ? buildAnswer(parts, first)
+                : runRound(parts, true, second -> compare(parts, first, second)));
   }
 
   /**
    * Queries each group for its share of the keys, and continues with {@code next} if all succeed.
    */
-  private CompletableFuture<Optional<KvAnswer>> round(
+  private CompletableFuture<Optional<KvAnswer>> runRound(
       List<TxnPart> parts,
       boolean stampsOnly,
       Function<List<StepAnswer>, CompletableFuture<Optional<KvAnswer>>> next) {
@@ -106,8 +106,8 @@ final class SnapshotCall {
           List<StepAnswer> read = answers.stream().map(StepAnswer.class::cast).toList();
           return read.stream()
               .filter(answer -> !answer.isOk())
-              .min(Comparator.comparing(answer -> answer.obstacle() != null))
-              .map(this::onUnread)
+              .min(Comparator.comparing(answer -> answer.retryReason() != null))
+              .map(this::onReadFailure)
               .orElseGet(() -> next.apply(read));
         });
   }
@@ -118,7 +118,7 @@ final class SnapshotCall {
             .setPart(part.message().setMaxValueBytes(valueBytes))
             .setStampsOnly(stampsOnly);
     if (!stampsOnly) {
-      plan.claiming(snapshot);
+      plan.withReservation(snapshot);
     }
     boolean large =
         part.positions().size() > TxnLimits.MAX_KEPT_RESULTS
@@ -126,18 +126,18 @@ final class SnapshotCall {
     return deadline.send(StepRequest.of(snapshot, part.firstSlot(), large));
   }
 
-  private CompletableFuture<Optional<KvAnswer>> onUnread(StepAnswer answer) {
-    RetryReason obstacle = answer.obstacle();
-    if (obstacle != null) {
-      deadline.meet(answer.group(), obstacle);
+  private CompletableFuture<Optional<KvAnswer>> onReadFailure(StepAnswer answer) {
+    RetryReason retryReason = answer.retryReason();
+    if (retryReason != null) {
+      deadline.recordRejection(answer.group(), retryReason);
       long maxNanos =
           MAX_LOCK_WAIT_NANOS + Coordinator.ATTEMPT_ROUND_TRIPS * router.distanceNanos();
-      if (obstacle == RetryReason.KEY_LOCKED && router.now() - startNanos >= maxNanos) {
-        return needsLocks();
+      if (retryReason == RetryReason.KEY_LOCKED && router.now() - startNanos >= maxNanos) {
+        return fallBackToLocks();
       }
       return deadline
-          .pause()
-          .thenCompose(hasTime -> hasTime ? run() : end(plan.blocked(answer, obstacle)));
+          .backOff()
+          .thenCompose(hasTime -> hasTime ? run() : end(plan.blockedFailure(answer, retryReason)));
     }
     if (answer.result().getStatus() == Status.STATUS_VALUE_TOO_LARGE
         && valueBytes < plan.valueLimit()) {
@@ -145,7 +145,7 @@ final class SnapshotCall {
       return run();
     }
     // The whole snapshot fails, and the failure is linearized at this group's read.
-    return end(new TxnResults(plan).ofFailure(answer));
+    return end(new TxnResults(plan).failureAnswer(answer));
   }
 
   private CompletableFuture<Optional<KvAnswer>> compare(
@@ -154,25 +154,26 @@ final class SnapshotCall {
         IntStream.range(0, parts.size())
             .allMatch(i -> first.get(i).stamps().equals(second.get(i).stamps()));
     if (unchanged) {
-      return answer(parts, first);
+      return buildAnswer(parts, first);
     }
     failures++;
-    return failures < MAX_FAILURES ? run() : needsLocks();
+    return failures < MAX_FAILURES ? run() : fallBackToLocks();
   }
 
-  private CompletableFuture<Optional<KvAnswer>> answer(List<TxnPart> parts, List<StepAnswer> read) {
+  private CompletableFuture<Optional<KvAnswer>> buildAnswer(
+      List<TxnPart> parts, List<StepAnswer> read) {
     TxnResults results = new TxnResults(plan);
     for (int i = 0; i < parts.size(); i++) {
       results.add(parts.get(i), read.get(i).result().getResultsList());
     }
-    return end(results.ofSnapshot(read.getFirst()));
+    return end(results.snapshotAnswer(read.getFirst()));
   }
 
   private static CompletableFuture<Optional<KvAnswer>> end(KvAnswer answer) {
     return CompletableFuture.completedFuture(Optional.of(answer));
   }
 
-  private static CompletableFuture<Optional<KvAnswer>> needsLocks() {
+  private static CompletableFuture<Optional<KvAnswer>> fallBackToLocks() {
     return CompletableFuture.completedFuture(Optional.empty());
   }
 }

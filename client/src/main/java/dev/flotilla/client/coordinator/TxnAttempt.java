@@ -51,11 +51,11 @@ final class TxnAttempt {
   /**
    * The result of an attempt.
    *
-   * @param answer the response for the caller; if {@code repeatable}, used only when no other
+   * @param answer the response for the caller; if {@code retryable}, used only when no other
    *     attempt follows
    * @param fence the value that the next attempt's ballot (its wait-die timestamp) must exceed
    */
-  record Ending(KvAnswer answer, boolean repeatable, long fence) {}
+  record Result(KvAnswer answer, boolean retryable, long fence) {}
 
   private final Coordinator coordinator;
   private final StepRouter router;
@@ -63,9 +63,9 @@ final class TxnAttempt {
   private final TxnIdentity identity;
   private final TxnDeadline deadline;
   private final Attempt id;
-  private final @Nullable Claim claim;
-  private final TxnPart local;
-  private final List<TxnPart> others;
+  private final @Nullable Claim reservation;
+  private final TxnPart primaryPart;
+  private final List<TxnPart> secondaryParts;
   private final long startNanos;
   private final TxnResults results;
 
@@ -83,14 +83,14 @@ final class TxnAttempt {
   /**
    * The locks listed in this attempt's commit decision, once the primary has returned the result.
    */
-  private List<SlotLock> decision = List.of();
+  private List<SlotLock> committedLocks = List.of();
 
   /**
    * Creates an attempt.
    *
    * @param parts the operations by group, with the primary's group first
-   * @param claim the reservation ("claim" on the wire) with which the steps yield to older batches
-   *     of commands that have reserved the same keys, or null to ignore reservations
+   * @param reservation the reservation ("claim" on the wire) with which the steps yield to older
+   *     batches of commands that have reserved the same keys, or null to ignore reservations
    */
   TxnAttempt(
       Coordinator coordinator,
@@ -99,16 +99,16 @@ final class TxnAttempt {
       TxnDeadline deadline,
       Attempt id,
       List<TxnPart> parts,
-      @Nullable Claim claim) {
+      @Nullable Claim reservation) {
     this.coordinator = coordinator;
     this.router = coordinator.router;
     this.plan = plan;
     this.identity = identity;
     this.deadline = deadline;
     this.id = id;
-    this.claim = claim;
-    this.local = parts.getFirst();
-    this.others = parts.subList(1, parts.size());
+    this.reservation = reservation;
+    this.primaryPart = parts.getFirst();
+    this.secondaryParts = parts.subList(1, parts.size());
     this.startNanos = router.now();
     this.results = new TxnResults(plan);
   }
@@ -117,9 +117,9 @@ final class TxnAttempt {
    * Runs Prepare and Commit; call {@link #release} afterwards. The future fails if a response does
    * not match its request.
    */
-  CompletableFuture<Ending> run() {
+  CompletableFuture<Result> run() {
     router.events().attemptBegun();
-    return others.isEmpty() ? commit() : prepare(others);
+    return secondaryParts.isEmpty() ? commit() : prepare(secondaryParts);
   }
 
   boolean hasLocked() {
@@ -132,7 +132,7 @@ final class TxnAttempt {
 
   // ---- Prepare ----
 
-  private CompletableFuture<Ending> prepare(List<TxnPart> parts) {
+  private CompletableFuture<Result> prepare(List<TxnPart> parts) {
     List<CompletableFuture<GroupAnswer>> sent = parts.stream().map(this::sendPrepare).toList();
     return CompletableFuture.allOf(sent.toArray(CompletableFuture[]::new))
         .thenCompose(
@@ -145,15 +145,15 @@ final class TxnAttempt {
             .setAttempt(id)
             .setPart(plan.message(part, router.level()))
             .setKeep(plan.keep());
-    if (claim != null) {
-      prepare.setClaim(claim);
+    if (reservation != null) {
+      prepare.setClaim(reservation);
     }
     return deadline.send(
         StepRequest.of(
             Command.newBuilder().setPrepare(prepare), part.firstSlot(), plan.largeAnswer()));
   }
 
-  private CompletableFuture<Ending> onPrepared(List<TxnPart> parts, List<GroupAnswer> answers) {
+  private CompletableFuture<Result> onPrepared(List<TxnPart> parts, List<GroupAnswer> answers) {
     List<TxnPart> refused = new ArrayList<>();
     KvAnswer fault = null;
     Failed blocked = null;
@@ -167,23 +167,23 @@ final class TxnAttempt {
         fault = (Failed) answers.get(i);
         continue;
       }
-      RetryReason obstacle = answer.obstacle();
+      RetryReason retryReason = answer.retryReason();
       if (answer.isOk()) {
         results.add(part, answer.result().getResultsList());
         locks.addAll(answer.result().getLocksList());
       } else if (answer.result().hasFailedOp()) {
-        noteFailure(answer.result());
-      } else if (obstacle != null) {
+        recordFailure(answer.result());
+      } else if (retryReason != null) {
         refused.add(part);
-        blocked = meet(answer, obstacle);
+        blocked = recordConflict(answer, retryReason);
         waits &= mayWait(part, answer);
-      } else if (answer.isClaimed()) {
-        fault = new KvAnswer.Claimed(answer.group(), answer.term());
+      } else if (answer.isKeyReserved()) {
+        fault = new KvAnswer.KeyReserved(answer.group(), answer.term());
       } else {
-        fault = results.ofFailure(answer);
+        fault = results.failureAnswer(answer);
       }
     }
-    noteFailure(results.excess());
+    recordFailure(results.sizeLimitFailure());
     if (failure != null) {
       return commit(); // see rule 1 in the class comment
     }
@@ -199,7 +199,7 @@ final class TxnAttempt {
         : answer.outcome().isUnknown();
   }
 
-  private void noteFailure(@Nullable CommandResult next) {
+  private void recordFailure(@Nullable CommandResult next) {
     if (next != null && (failure == null || next.getFailedOp() < failure.getFailedOp())) {
       failure = next;
     }
@@ -207,25 +207,25 @@ final class TxnAttempt {
 
   // ---- Commit ----
 
-  private CompletableFuture<Ending> commit() {
+  private CompletableFuture<Result> commit() {
     Command.Builder command = Command.newBuilder().setCommit(commitMessage());
     if (!identity.addTo(command)) {
       return end(
-          plan.failed(
+          plan.localFailure(
               router, FailureCode.OVERLOADED, "too many commands to the group are in flight"));
     }
-    boolean doubtBefore = inDoubt;
+    boolean wasInDoubt = inDoubt;
     inDoubt = plan.writes(); // until the answer says otherwise
     return deadline
-        .send(StepRequest.of(command, plan.anchorSlot(), plan.largeAnswer()))
+        .send(StepRequest.of(command, plan.primarySlot(), plan.largeAnswer()))
         .thenCompose(answer -> {
-          inDoubt = plan.writes() && (doubtBefore || leavesDoubt(answer));
+          inDoubt = plan.writes() && (wasInDoubt || mayTakeEffect(answer));
           if (answer instanceof StepAnswer step) {
             return onCommitted(step);
           }
           // A resent Commit has the same sequence number, so it only queries the outcome of the
           // earlier copies.
-          return inDoubt && deadline.renewForDoubt()
+          return inDoubt && deadline.extendWhileInDoubt()
               ? waitOrGiveUp(true, (Failed) answer, this::commit)
               : end((Failed) answer);
         });
@@ -236,62 +236,64 @@ final class TxnAttempt {
     if (failure != null) {
       return commit.setFailure(failure);
     }
-    commit.setPart(plan.message(local, router.level())).addAllLocks(locks);
+    commit.setPart(plan.message(primaryPart, router.level())).addAllLocks(locks);
     if (commit.getPart().getDeletes() == Deletes.DELETES_ELSEWHERE && !results.hasDeletedKey()) {
       // only this group's deletes can still find a key
       commit.getPartBuilder().setDeletes(Deletes.DELETES_HERE);
     }
-    if (claim != null && !inDoubt) {
-      commit.setClaim(claim);
+    if (reservation != null && !inDoubt) {
+      commit.setClaim(reservation);
     }
-    return plan.keepsResults() ? commit.addAllPrepared(results.soFar()) : commit;
+    return plan.keepsResults() ? commit.addAllPrepared(results.collectedResults()) : commit;
   }
 
   /** Returns whether some copy of the Commit is not known to have been rejected. */
-  private static boolean leavesDoubt(GroupAnswer answer) {
+  private static boolean mayTakeEffect(GroupAnswer answer) {
     if (!(answer instanceof StepAnswer step)) {
       return answer.outcome().isUnknown();
     }
     boolean refused =
         switch (step.result().getStatus()) {
           case STATUS_FENCED, STATUS_CLAIMED, STATUS_SESSION_EXPIRED, STATUS_INVALID -> true;
-          default -> step.obstacle() != null;
+          default -> step.retryReason() != null;
         };
     // A decision shows that an earlier copy has committed, even if its answer is forgotten.
     return step.inDoubt() || !refused || step.result().getLocksCount() > 0;
   }
 
-  private CompletableFuture<Ending> onCommitted(StepAnswer answer) {
+  private CompletableFuture<Result> onCommitted(StepAnswer answer) {
     CommandResult result = answer.result();
-    RetryReason obstacle = answer.obstacle();
-    if (obstacle != null) {
-      return waitOrGiveUp(mayWait(local, answer), meet(answer, obstacle), this::commit);
+    RetryReason retryReason = answer.retryReason();
+    if (retryReason != null) {
+      return waitOrGiveUp(
+          mayWait(primaryPart, answer), recordConflict(answer, retryReason), this::commit);
     }
-    if (answer.isClaimed()) {
+    if (answer.isKeyReserved()) {
       // Only the session knows the outcome of an earlier copy, so resend without the reservation.
-      return inDoubt ? commit() : end(new KvAnswer.Claimed(answer.group(), answer.term()));
+      return inDoubt ? commit() : end(new KvAnswer.KeyReserved(answer.group(), answer.term()));
     }
     if (result.getStatus() == Status.STATUS_FENCED) {
-      coordinator.ballots.follow(result.getFence());
+      coordinator.ballots.observe(result.getFence());
       String message = "the transaction was too slow to keep its locks";
-      Failed late = Failed.notApplied(answer.group(), answer.term(), FailureCode.TIMEOUT, message);
-      return CompletableFuture.completedFuture(new Ending(late, true, result.getFence()));
+      Failed fenced =
+          Failed.notApplied(answer.group(), answer.term(), FailureCode.TIMEOUT, message);
+      return CompletableFuture.completedFuture(new Result(fenced, true, result.getFence()));
     }
-    KvAnswer ofCommit = results.ofCommit(local, answer);
-    if (!(ofCommit instanceof Failed)) {
+    KvAnswer commitAnswer = results.commitAnswer(primaryPart, answer);
+    if (!(commitAnswer instanceof Failed)) {
       // The session has the answer now, so no copy of any Commit can change it.
       inDoubt = false;
-      decision = result.getLocksList(); // see rule 2 in the class comment
+      committedLocks = result.getLocksList(); // see rule 2 in the class comment
     }
-    return end(ofCommit);
+    return end(commitAnswer);
   }
 
   // ---- lock conflicts and slot migrations ----
 
-  private Failed meet(StepAnswer refused, RetryReason obstacle) {
-    coordinator.ballots.follow(refused.result().getLocked().getAttempt().getBallot());
-    deadline.meet(refused.group(), obstacle);
-    return plan.blocked(refused, obstacle);
+  private Failed recordConflict(StepAnswer refused, RetryReason retryReason) {
+    coordinator.ballots.observe(refused.result().getLocked().getAttempt().getBallot());
+    deadline.recordRejection(refused.group(), retryReason);
+    return plan.blockedFailure(refused, retryReason);
   }
 
   /**
@@ -299,7 +301,7 @@ final class TxnAttempt {
    * transactions waits (wait-die), which prevents deadlock.
    */
   private boolean mayWait(TxnPart part, StepAnswer refused) {
-    if (part.isSplit(router.slots())) {
+    if (part.spansGroups(router.slots())) {
       return false;
     }
     if (inDoubt) {
@@ -312,15 +314,15 @@ final class TxnAttempt {
             < MAX_WAIT_NANOS + Coordinator.ATTEMPT_ROUND_TRIPS * router.distanceNanos();
   }
 
-  private CompletableFuture<Ending> waitOrGiveUp(
-      boolean waits, Failed blocked, Supplier<CompletableFuture<Ending>> askAgain) {
+  private CompletableFuture<Result> waitOrGiveUp(
+      boolean waits, Failed blocked, Supplier<CompletableFuture<Result>> retry) {
     return waits
-        ? deadline.pause().thenCompose(hasTime -> hasTime ? askAgain.get() : end(blocked))
-        : CompletableFuture.completedFuture(new Ending(blocked, true, 0));
+        ? deadline.backOff().thenCompose(hasTime -> hasTime ? retry.get() : end(blocked))
+        : CompletableFuture.completedFuture(new Result(blocked, true, 0));
   }
 
-  private static CompletableFuture<Ending> end(KvAnswer answer) {
-    return CompletableFuture.completedFuture(new Ending(answer, false, 0));
+  private static CompletableFuture<Result> end(KvAnswer answer) {
+    return CompletableFuture.completedFuture(new Result(answer, false, 0));
   }
 
   // ---- Resolve ----
@@ -333,12 +335,12 @@ final class TxnAttempt {
     if (inDoubt) {
       return CompletableFuture.completedFuture(false); // see rule 3 in the class comment
     }
-    if (decision.isEmpty()) {
-      return coordinator.steps.resolve(id, drops(), Coordinator.CLEAN_UP_NANOS);
+    if (committedLocks.isEmpty()) {
+      return coordinator.steps.resolve(id, locksToDrop(), Coordinator.CLEAN_UP_NANOS);
     }
     return coordinator
         .steps
-        .resolve(id, decision, Coordinator.CLEAN_UP_NANOS)
+        .resolve(id, committedLocks, Coordinator.CLEAN_UP_NANOS)
         .thenAccept(allConfirmed -> {
           if (allConfirmed) {
             coordinator.decisions.add(id);
@@ -346,7 +348,7 @@ final class TxnAttempt {
         });
   }
 
-  private List<SlotLock> drops() {
+  private List<SlotLock> locksToDrop() {
     return maybeLocked.stream()
         .flatMap(part -> part.slots().stream())
         .map(slot -> SlotLock.newBuilder().setSlot(slot).build())

@@ -1,10 +1,10 @@
 package dev.flotilla.client.coordinator;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.client.coordinator.TxnAttempt.Ending;
+import dev.flotilla.client.coordinator.TxnAttempt.Result;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.CallOptions.CallerIdentity;
-import dev.flotilla.client.routing.TimePart;
+import dev.flotilla.client.routing.LatencyPhase;
 import dev.flotilla.client.routing.call.StepRouter;
 import dev.flotilla.client.routing.call.TxnPath;
 import dev.flotilla.client.routing.request.KvAnswer;
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Runs one transaction, by making two-phase commit attempts ({@link TxnAttempt}) until one has a
  * final result or the deadline passes. A read-only transaction first tries a lock-free {@link
- * SnapshotCall} or {@link LooseRead}. The call may stop at any point, because the nodes resolve
+ * SnapshotCall} or {@link PerGroupRead}. The call may stop at any point, because the nodes resolve
  * abandoned locks. A part is one group's share of the operations, and "anchor" is the wire name of
  * the primary.
  *
@@ -41,12 +41,12 @@ final class TxnCall {
   private final StepRouter router;
   private final TxnPlan plan;
   private final TxnIdentity identity;
-  private final boolean numberedByCaller;
+  private final boolean hasCallerIdentity;
   private final TxnDeadline deadline;
   private final long startNanos;
 
   /** The transaction's priority in this router's queue, which is kept across attempts. */
-  private final long age;
+  private final long arrivalOrder;
 
   private final CompletableFuture<KvAnswer> answer = new CompletableFuture<>();
   private CompletableFuture<?> released = CompletableFuture.completedFuture(true);
@@ -62,16 +62,16 @@ final class TxnCall {
   private boolean inDoubt;
 
   TxnCall(Coordinator coordinator, TxnPlan plan, CallOptions options) {
-    CallerIdentity ofCaller = options.identity();
+    CallerIdentity callerIdentity = options.identity();
     this.coordinator = coordinator;
     this.router = coordinator.router;
     this.plan = plan;
     this.startNanos = router.now();
-    this.deadline = new TxnDeadline(coordinator, options.timeoutNanos(), options.persistence());
-    this.identity = new TxnIdentity(router, plan, ofCaller);
-    this.numberedByCaller = ofCaller != null;
-    this.age = coordinator.ballots.next();
-    this.ballot = age;
+    this.deadline = new TxnDeadline(coordinator, options.timeoutNanos(), options.retryPolicy());
+    this.identity = new TxnIdentity(router, plan, callerIdentity);
+    this.hasCallerIdentity = callerIdentity != null;
+    this.arrivalOrder = coordinator.ballots.next();
+    this.ballot = arrivalOrder;
   }
 
   /**
@@ -80,11 +80,11 @@ final class TxnCall {
    */
   CompletableFuture<KvAnswer> start() {
     if (plan.writes()) {
-      queue();
+      enqueue();
     } else {
       afterRead(
-          plan.isLoose()
-              ? new LooseRead(router, plan, deadline, true).run()
+          plan.isPerGroupRead()
+              ? new PerGroupRead(router, plan, deadline, true).run()
               : new SnapshotCall(router, plan, deadline).run());
     }
     return answer;
@@ -93,19 +93,19 @@ final class TxnCall {
   private void afterRead(CompletableFuture<Optional<KvAnswer>> reading) {
     var unused =
         reading
-            .exceptionally(bug -> Optional.of(internal(bug)))
-            .thenAccept(read -> read.ifPresentOrElse(this::finish, this::queue));
+            .exceptionally(error -> Optional.of(internalError(error)))
+            .thenAccept(read -> read.ifPresentOrElse(this::finish, this::enqueue));
   }
 
   /**
    * Returns a future that completes when the caller has its response and all lock clean-up has
    * ended.
    */
-  CompletableFuture<?> ended() {
+  CompletableFuture<?> whenFinished() {
     return answer.thenCompose(unused -> released);
   }
 
-  private void queue() {
+  private void enqueue() {
     List<TxnPart> parts = plan.parts(router.slots());
     if (plan.writes()) {
       path = parts.size() == 1 ? TxnPath.ONE_GROUP : TxnPath.SEVERAL_GROUPS;
@@ -113,39 +113,41 @@ final class TxnCall {
       path = TxnPath.LOCKING_SNAPSHOT;
     }
     if (!plan.isQueued()) {
-      attempt(parts, null);
+      startAttempt(parts, null);
       return;
     }
     List<ByteString> toLock = parts.stream().skip(1).flatMap(part -> part.keys().stream()).toList();
-    AttemptQueue.Turn turn =
-        coordinator.queue.enter(age, toLock, parts.getFirst().keys(), deadline.patienceNanos());
-    boolean waits = !turn.begun().isDone();
+    AttemptQueue.Ticket ticket =
+        coordinator.queue.enter(
+            arrivalOrder, toLock, parts.getFirst().keys(), deadline.maxWaitNanos());
+    boolean waits = !ticket.whenGranted().isDone();
     if (waits) {
       router.events().attemptQueued();
     }
     var unused =
-        turn.begun()
+        ticket
+            .whenGranted()
             .thenAccept(inTime -> {
               if (waits) {
-                deadline.noteWait(TimePart.QUEUED);
+                deadline.recordWait(LatencyPhase.QUEUED);
               }
-              if (inTime && (!waits || deadline.mayRepeat())) {
-                attempt(parts, turn);
+              if (inTime && (!waits || deadline.mayRetry())) {
+                startAttempt(parts, ticket);
               } else {
                 if (inTime) {
-                  turn.end();
+                  ticket.end();
                 }
                 String message = "other transactions held its keys until the deadline";
-                finish(plan.failed(router, FailureCode.KEY_LOCKED, message));
+                finish(plan.localFailure(router, FailureCode.KEY_LOCKED, message));
               }
             });
   }
 
-  private void attempt(List<TxnPart> parts, AttemptQueue.@Nullable Turn turn) {
-    Runnable endTurn = turn == null ? () -> {} : turn::end;
+  private void startAttempt(List<TxnPart> parts, AttemptQueue.@Nullable Ticket ticket) {
+    Runnable releaseTicket = ticket == null ? () -> {} : ticket::end;
     if (coordinator.isClosed()) {
-      endTurn.run();
-      finish(plan.failed(router, FailureCode.UNAVAILABLE, Coordinator.CLOSED));
+      releaseTicket.run();
+      finish(plan.localFailure(router, FailureCode.UNAVAILABLE, Coordinator.CLOSED));
       return;
     }
     Attempt id =
@@ -153,30 +155,32 @@ final class TxnCall {
             .setBallot(ballot)
             // needed only for locks
             .setRandom(parts.size() == 1 ? 0 : coordinator.random.nextLong())
-            .setAnchorSlot(plan.anchorSlot())
+            .setAnchorSlot(plan.primarySlot())
             .build();
     // A conflicting key reservation ("claim" on the wire) rejects a step before deduplication,
     // which may already have the result. A possible retry therefore carries no reservation.
-    Claim claim = inDoubt || numberedByCaller ? null : plan.claimOfWrites();
-    TxnAttempt attempt = new TxnAttempt(coordinator, plan, identity, deadline, id, parts, claim);
+    Claim reservation = inDoubt || hasCallerIdentity ? null : plan.writeReservation();
+    TxnAttempt attempt =
+        new TxnAttempt(coordinator, plan, identity, deadline, id, parts, reservation);
     var unused =
         CompletableFuture.completedFuture(attempt)
             .thenCompose(TxnAttempt::run)
-            .exceptionally(bug -> new Ending(internal(bug), false, 0))
-            .thenAccept(ending -> {
+            .exceptionally(error -> new Result(internalError(error), false, 0))
+            .thenAccept(result -> {
               inDoubt |= attempt.isInDoubt();
               // The locks are released before responding, because the caller's next request may use
               // the same keys.
-              released = CompletableFuture.allOf(released, attempt.release().thenRun(endTurn));
-              if (turn != null) {
-                turn.leaveSharedKeys();
+              released =
+                  CompletableFuture.allOf(released, attempt.release().thenRun(releaseTicket));
+              if (ticket != null) {
+                ticket.releaseSharedKeys();
               }
-              if (ending.repeatable()) {
-                repeat(ending, attempt.hasLocked());
-              } else if (plan.isLoose() && isTooLarge(ending.answer())) {
-                afterRead(new LooseRead(router, plan, deadline, false).run());
+              if (result.retryable()) {
+                retry(result, attempt.hasLocked());
+              } else if (plan.isPerGroupRead() && isTooLarge(result.answer())) {
+                afterRead(new PerGroupRead(router, plan, deadline, false).run());
               } else {
-                finish(ending.answer());
+                finish(result.answer());
               }
             });
   }
@@ -191,23 +195,23 @@ final class TxnCall {
         && cause.code() == FailureCode.TOO_LARGE;
   }
 
-  private void repeat(Ending last, boolean hadLocks) {
+  private void retry(Result last, boolean hadLocks) {
     ballot = Math.clamp(last.fence() + 1, ballot, TxnLimits.MAX_BALLOT);
     var unused =
         deadline
-            .pause(hadLocks ? YIELD_ROUND_TRIPS : 0)
+            .backOff(hadLocks ? YIELD_ROUND_TRIPS : 0)
             .thenAccept(hasTime -> {
               if (hasTime) {
-                queue();
+                enqueue();
               } else {
                 finish(last.answer());
               }
             });
   }
 
-  private KvAnswer internal(Throwable bug) {
-    Throwable cause = bug instanceof CompletionException ? bug.getCause() : bug;
-    return plan.failed(router, FailureCode.INTERNAL, "the transaction broke off: " + cause);
+  private KvAnswer internalError(Throwable error) {
+    Throwable cause = error instanceof CompletionException ? error.getCause() : error;
+    return plan.localFailure(router, FailureCode.INTERNAL, "the transaction broke off: " + cause);
   }
 
   private void finish(KvAnswer last) {
@@ -239,7 +243,7 @@ final class TxnCall {
     }
     if (last.code() == FailureCode.SESSION_EXPIRED) {
       String message = "too many newer commands overtook this one";
-      return identity.isOwn()
+      return identity.isRouterAssigned()
           ? Failed.notApplied(group, last.term(), FailureCode.OVERLOADED, message)
           : last;
     }

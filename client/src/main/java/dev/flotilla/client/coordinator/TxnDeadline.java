@@ -1,7 +1,7 @@
 package dev.flotilla.client.coordinator;
 
-import dev.flotilla.client.routing.Persistence;
-import dev.flotilla.client.routing.TimePart;
+import dev.flotilla.client.routing.LatencyPhase;
+import dev.flotilla.client.routing.RetryPolicy;
 import dev.flotilla.client.routing.call.StepRouter;
 import dev.flotilla.client.routing.request.GroupAnswer;
 import dev.flotilla.client.routing.request.KvAnswer;
@@ -23,57 +23,57 @@ final class TxnDeadline {
   private final Coordinator coordinator;
   private final StepRouter router;
   private final long timeoutNanos;
-  private final Persistence persistence;
+  private final RetryPolicy retryPolicy;
   private long deadlineNanos;
   private long pausedNanos;
 
   private final long startNanos;
 
-  /** Why {@link #obstacleGroup} last rejected a step, or null if no step has been rejected. */
-  private @Nullable RetryReason obstacle;
+  /** Why {@link #rejectingGroup} last rejected a step, or null if no step has been rejected. */
+  private @Nullable RetryReason retryReason;
 
-  private int obstacleGroup;
+  private int rejectingGroup;
 
   /** Whether a Commit was sent whose outcome is unknown. */
   private volatile boolean inDoubt;
 
-  TxnDeadline(Coordinator coordinator, long timeoutNanos, Persistence persistence) {
+  TxnDeadline(Coordinator coordinator, long timeoutNanos, RetryPolicy retryPolicy) {
     this.coordinator = coordinator;
     this.router = coordinator.router;
     this.timeoutNanos = timeoutNanos;
-    this.persistence = persistence;
+    this.retryPolicy = retryPolicy;
     this.startNanos = router.now();
     this.deadlineNanos = startNanos + timeoutNanos;
   }
 
   /** Records that a group has rejected a step for a transient reason. */
-  void meet(int group, RetryReason reason) {
+  void recordRejection(int group, RetryReason reason) {
     router.events().retried(group, reason);
-    obstacle = reason;
-    obstacleGroup = group;
-    noteWait(reason.awaited());
+    retryReason = reason;
+    rejectingGroup = group;
+    recordWait(reason.phase());
   }
 
   /** Reports to the caller's retry policy that the time until now was spent in the given phase. */
-  void noteWait(TimePart part) {
-    persistence.waited(part, obstacleGroup, startNanos, router.now());
+  void recordWait(LatencyPhase phase) {
+    retryPolicy.onWait(phase, rejectingGroup, startNanos, router.now());
   }
 
   private boolean resume(boolean hasTime) {
-    if (obstacle != null) {
-      noteWait(obstacle.awaited());
+    if (retryReason != null) {
+      recordWait(retryReason.phase());
     }
-    persistence.beganAgain();
-    return hasTime && mayRepeat();
+    retryPolicy.onRetry();
+    return hasTime && mayRetry();
   }
 
   /**
    * Marks the Commit as in doubt. If the caller wants to wait for the outcome, restarts the timeout
    * and returns true.
    */
-  boolean renewForDoubt() {
+  boolean extendWhileInDoubt() {
     inDoubt = true;
-    if (coordinator.isClosed() || !persistence.awaitsOutcome()) {
+    if (coordinator.isClosed() || !retryPolicy.awaitsOutcome()) {
       return false;
     }
     deadlineNanos = router.now() + timeoutNanos;
@@ -84,14 +84,14 @@ final class TxnDeadline {
    * Returns whether the caller wants a retry. Once a Commit is in doubt, only the deadline ends the
    * retries.
    */
-  boolean mayRepeat() {
-    return inDoubt || persistence.mayRepeat(false);
+  boolean mayRetry() {
+    return inDoubt || retryPolicy.mayRetry(false);
   }
 
   CompletableFuture<GroupAnswer> send(StepRequest step) {
     if (deadlineNanos - router.now() > 0) {
       return router.execute(
-          step, deadlineNanos, inDoubt ? Persistence.UNTIL_DEADLINE : persistence);
+          step, deadlineNanos, inDoubt ? RetryPolicy.UNTIL_DEADLINE : retryPolicy);
     }
     int group = step.group(router.slots());
     return CompletableFuture.completedFuture(
@@ -100,7 +100,7 @@ final class TxnDeadline {
   }
 
   /** Returns how much longer the transaction may wait for a key. */
-  long patienceNanos() {
+  long maxWaitNanos() {
     // An attempt just before the deadline would time out, turning a definite failure into an
     // unknown outcome.
     long reserveNanos = Math.min(timeoutNanos / 8, MAX_RESERVE_NANOS) + 2 * router.distanceNanos();
@@ -111,27 +111,27 @@ final class TxnDeadline {
    * Backs off, and completes with whether a retry is allowed. The delay grows with the total
    * back-off so far, and has jitter so that two conflicting transactions do not collide again.
    */
-  CompletableFuture<Boolean> pause() {
-    return pause(0);
+  CompletableFuture<Boolean> backOff() {
+    return backOff(0);
   }
 
   /**
-   * Like {@link #pause()}, but adds the given number of round trips if nodes are at other sites.
+   * Like {@link #backOff()}, but adds the given number of round trips if nodes are at other sites.
    */
-  CompletableFuture<Boolean> pause(int roundTrips) {
+  CompletableFuture<Boolean> backOff(int roundTrips) {
     if (coordinator.isClosed()) {
       return CompletableFuture.completedFuture(false);
     }
     if (inDoubt) {
-      var unused = renewForDoubt();
+      var unused = extendWhileInDoubt();
     }
-    long usual = Math.clamp(pausedNanos / 4, MIN_PAUSE_NANOS, MAX_PAUSE_NANOS);
-    long wanted = usual / 2 + coordinator.random.nextLong(usual);
-    long patience = patienceNanos();
-    pausedNanos += wanted;
-    long total = wanted + roundTrips * router.distanceNanos();
-    CompletableFuture<Boolean> over = new CompletableFuture<>();
-    router.timer().after(Math.min(total, patience), () -> over.complete(resume(total < patience)));
-    return over;
+    long base = Math.clamp(pausedNanos / 4, MIN_PAUSE_NANOS, MAX_PAUSE_NANOS);
+    long jittered = base / 2 + coordinator.random.nextLong(base);
+    long maxWait = maxWaitNanos();
+    pausedNanos += jittered;
+    long total = jittered + roundTrips * router.distanceNanos();
+    CompletableFuture<Boolean> done = new CompletableFuture<>();
+    router.timer().after(Math.min(total, maxWait), () -> done.complete(resume(total < maxWait)));
+    return done;
   }
 }

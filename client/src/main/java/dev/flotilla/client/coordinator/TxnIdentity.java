@@ -24,12 +24,13 @@ final class TxnIdentity {
   /**
    * Creates the identity of a transaction.
    *
-   * @param ofCaller the caller's identity, or null to let the router allocate the sequence number
+   * @param callerIdentity the caller's identity, or null to let the router allocate the sequence
+   *     number
    */
-  TxnIdentity(StepRouter router, TxnPlan plan, @Nullable CallerIdentity ofCaller) {
+  TxnIdentity(StepRouter router, TxnPlan plan, @Nullable CallerIdentity callerIdentity) {
     this.router = router;
     this.plan = plan;
-    this.identity = ofCaller;
+    this.identity = callerIdentity;
     this.fingerprint = plan.writes() ? TxnFingerprint.of(plan.ops()) : 0;
   }
 
@@ -43,20 +44,20 @@ final class TxnIdentity {
       return true;
     }
     if (identity == null) {
-      session = router.sessionOf(plan.anchorSlot());
+      session = router.sessionOf(plan.primarySlot());
       identity = session.begin();
     }
     if (identity == null) {
       return false;
     }
-    identity.number(commit).getCommitBuilder().setFingerprint(fingerprint);
+    identity.writeTo(commit).getCommitBuilder().setFingerprint(fingerprint);
     return true;
   }
 
   /**
    * Returns whether this router allocated the number, and so knows of all Commits that carry it.
    */
-  boolean isOwn() {
+  boolean isRouterAssigned() {
     return session != null;
   }
 

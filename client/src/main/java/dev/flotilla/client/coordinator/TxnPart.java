@@ -30,7 +30,7 @@ final class TxnPart {
    * @param slots the slot of each operation's key
    * @return the parts, beginning with the one that contains the first operation
    */
-  static List<TxnPart> divide(List<Command> ops, int[] slots, SlotTable table) {
+  static List<TxnPart> splitByGroup(List<Command> ops, int[] slots, SlotTable table) {
     Map<Integer, TxnPart> parts = new LinkedHashMap<>();
     for (int i = 0; i < slots.length; i++) {
       add(parts, ops.get(i), i, slots[i], table);
@@ -39,7 +39,7 @@ final class TxnPart {
   }
 
   /** Splits this part's operations by their groups in a newer slot table. */
-  List<TxnPart> divide(SlotTable table) {
+  List<TxnPart> splitByGroup(SlotTable table) {
     Map<Integer, TxnPart> parts = new LinkedHashMap<>();
     List<ByteString> keys = keys();
     for (int i = 0; i < ops.size(); i++) {
@@ -79,7 +79,7 @@ final class TxnPart {
   }
 
   /** Returns whether this part's slots belong to more than one group in the given table. */
-  boolean isSplit(SlotTable table) {
+  boolean spansGroups(SlotTable table) {
     int group = table.groupOf(firstSlot());
     return slots.stream().anyMatch(slot -> table.groupOf(slot) != group);
   }

@@ -35,7 +35,7 @@ final class TxnPlan {
   private final int valueLimit;
   private final boolean largeAnswer;
   private final Mode mode;
-  private final @Nullable Claim claim;
+  private final @Nullable Claim reservation;
 
   /**
    * Creates a plan.
@@ -54,7 +54,7 @@ final class TxnPlan {
       keep = Keep.KEEP_NOTHING;
     }
     mode = txn.mode();
-    claim = txn.claim();
+    reservation = txn.reservation();
     valueLimit = txn.valueLimit();
     largeAnswer = txn.largeAnswer() || ops.size() > TxnLimits.MAX_KEPT_RESULTS;
   }
@@ -67,13 +67,13 @@ final class TxnPlan {
    * Returns the slot of the primary key. The choice must not depend on the slot table, because this
    * slot deduplicates a retry from any router.
    */
-  int anchorSlot() {
+  int primarySlot() {
     return slots[0];
   }
 
   /** Splits the operations by group, with the primary's group first. */
   List<TxnPart> parts(SlotTable table) {
-    return TxnPart.divide(ops, slots, table);
+    return TxnPart.splitByGroup(ops, slots, table);
   }
 
   List<Command> ops() {
@@ -97,23 +97,23 @@ final class TxnPlan {
     return mode == Mode.QUEUED;
   }
 
-  boolean isLoose() {
-    return mode == Mode.LOOSE || awaitsTurn();
+  boolean isPerGroupRead() {
+    return mode == Mode.PER_GROUP || yieldsToReservations();
   }
 
-  boolean awaitsTurn() {
-    return mode == Mode.LOOSE_IN_TURN;
+  boolean yieldsToReservations() {
+    return mode == Mode.PER_GROUP_YIELDING;
   }
 
   /**
    * Returns the reservation for a writing transaction's steps, or null if they ignore reservations.
    */
-  @Nullable Claim claimOfWrites() {
-    return writes() ? claim : null;
+  @Nullable Claim writeReservation() {
+    return writes() ? reservation : null;
   }
 
-  Snapshot.Builder claiming(Snapshot.Builder read) {
-    return claim == null ? read : read.setClaim(claim);
+  Snapshot.Builder withReservation(Snapshot.Builder read) {
+    return reservation == null ? read : read.setClaim(reservation);
   }
 
   /**
@@ -151,16 +151,16 @@ final class TxnPlan {
   }
 
   /** Returns the failure to report if a step is still rejected for this reason at the deadline. */
-  Failed blocked(StepAnswer refused, RetryReason obstacle) {
+  Failed blockedFailure(StepAnswer refused, RetryReason retryReason) {
     String message =
-        switch (obstacle) {
+        switch (retryReason) {
           case KEY_LOCKED ->
               "another transaction has locked the key of operation "
                   + indexOf(refused.result().getLocked().getKey());
           case OVERLOADED -> "too many keys of the group are locked";
-          default -> obstacle.message();
+          default -> retryReason.message();
         };
-    return Failed.notApplied(refused.group(), refused.term(), obstacle.code(), message);
+    return Failed.notApplied(refused.group(), refused.term(), retryReason.code(), message);
   }
 
   private int indexOf(ByteString key) {
@@ -172,8 +172,8 @@ final class TxnPlan {
   }
 
   /** Returns a failure that originates in the coordinator rather than in a group. */
-  Failed failed(StepRouter router, FailureCode code, String message) {
-    int group = router.slots().groupOf(anchorSlot());
+  Failed localFailure(StepRouter router, FailureCode code, String message) {
+    int group = router.slots().groupOf(primarySlot());
     return Failed.notApplied(group, router.term(group), code, message);
   }
 }

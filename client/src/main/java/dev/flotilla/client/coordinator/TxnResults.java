@@ -28,10 +28,10 @@ final class TxnResults {
    *
    * @throws IllegalStateException unless there is one result for each operation
    */
-  void add(TxnPart part, List<CommandResult> ofPart) {
-    requireCount(ofPart, part.positions().size());
-    for (int i = 0; i < ofPart.size(); i++) {
-      results[part.positions().get(i)] = ofPart.get(i);
+  void add(TxnPart part, List<CommandResult> partResults) {
+    requireCount(partResults, part.positions().size());
+    for (int i = 0; i < partResults.size(); i++) {
+      results[part.positions().get(i)] = partResults.get(i);
     }
   }
 
@@ -43,7 +43,7 @@ final class TxnResults {
   }
 
   /** Returns the results collected so far, in the order of their operations. */
-  List<CommandResult> soFar() {
+  List<CommandResult> collectedResults() {
     return Arrays.stream(results).filter(Objects::nonNull).toList();
   }
 
@@ -51,7 +51,7 @@ final class TxnResults {
    * Returns a failure for the first operation at which the values exceed the size limit, or null if
    * they fit. The total is checked here because a group sees only its own part.
    */
-  @Nullable CommandResult excess() {
+  @Nullable CommandResult sizeLimitFailure() {
     long bytes = 0;
     for (int op = 0; op < results.length; op++) {
       CommandResult result = results[op];
@@ -87,41 +87,41 @@ final class TxnResults {
   }
 
   /** Returns the response to a snapshot read whose parts have all been added. */
-  KvAnswer ofSnapshot(StepAnswer anchor) {
-    CommandResult excess = excess();
-    return excess == null
-        ? new KvAnswer.Committed(anchor.group(), anchor.term(), soFar())
-        : opFailed(anchor, excess);
+  KvAnswer snapshotAnswer(StepAnswer primary) {
+    CommandResult tooLarge = sizeLimitFailure();
+    return tooLarge == null
+        ? new KvAnswer.Committed(primary.group(), primary.term(), collectedResults())
+        : opFailed(primary, tooLarge);
   }
 
   /**
    * Returns the transaction's response, given a Commit that was not rejected for a transient
    * reason.
    */
-  KvAnswer ofCommit(TxnPart local, StepAnswer anchor) {
-    CommandResult result = anchor.result();
-    if (!anchor.isOk()) {
-      return ofFailure(anchor);
+  KvAnswer commitAnswer(TxnPart primaryPart, StepAnswer primary) {
+    CommandResult result = primary.result();
+    if (!primary.isOk()) {
+      return failureAnswer(primary);
     }
     if (result.getResultsOmitted()) {
-      return new KvAnswer.Committed(anchor.group(), anchor.term(), List.of());
+      return new KvAnswer.Committed(primary.group(), primary.term(), List.of());
     }
     if (plan.keepsResults()) {
       // The stored results may come from an earlier attempt, so they replace those collected here.
       requireCount(result.getResultsList(), results.length);
-      return new KvAnswer.Committed(anchor.group(), anchor.term(), result.getResultsList());
+      return new KvAnswer.Committed(primary.group(), primary.term(), result.getResultsList());
     }
-    add(local, result.getResultsList());
+    add(primaryPart, result.getResultsList());
     return plan.writes()
-        ? new KvAnswer.Committed(anchor.group(), anchor.term(), soFar())
-        : ofSnapshot(anchor);
+        ? new KvAnswer.Committed(primary.group(), primary.term(), collectedResults())
+        : snapshotAnswer(primary);
   }
 
   /**
    * Returns the response for a step in which an operation has failed, or which is invalid as a
    * whole.
    */
-  KvAnswer ofFailure(StepAnswer step) {
+  KvAnswer failureAnswer(StepAnswer step) {
     if (step.result().hasFailedOp()) {
       return opFailed(step, step.result());
     }

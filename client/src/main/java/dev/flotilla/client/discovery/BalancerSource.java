@@ -27,27 +27,27 @@ public record BalancerSource(URI balancer, HttpClient http) implements LayoutSou
   public static final String CONTENT_TYPE = "application/x-protobuf";
 
   @Override
-  public CompletableFuture<ClusterLayout> ask(Duration timeout) {
-    URI belowPath = BalancerUrls.of(balancer, PATH);
-    URI atRoot = balancer.resolve(PATH);
-    return get(belowPath, timeout)
+  public CompletableFuture<ClusterLayout> fetch(Duration timeout) {
+    URI prefixedUrl = BalancerUrls.of(balancer, PATH);
+    URI rootUrl = balancer.resolve(PATH);
+    return get(prefixedUrl, timeout)
         // Clients before release 0.3 ignored the URL's path, so a program may pass a wrong one.
         .thenCompose(response ->
-            response.statusCode() / 100 == 4 && !belowPath.equals(atRoot)
-                ? get(atRoot, timeout)
+            response.statusCode() / 100 == 4 && !prefixedUrl.equals(rootUrl)
+                ? get(rootUrl, timeout)
                 : CompletableFuture.completedFuture(response))
         .handle((response, failure) -> {
           if (failure != null) {
-            throw failed(reason(failure));
+            throw discoveryFailure(reason(failure));
           }
           String type = response.headers().firstValue("Content-Type").orElse("");
           if (response.statusCode() != 200 || !type.equals(CONTENT_TYPE)) {
-            throw failed(reason(response));
+            throw discoveryFailure(reason(response));
           }
           try {
             return ClusterLayout.parseFrom(response.body());
           } catch (InvalidProtocolBufferException e) {
-            throw failed("its answer cannot be read");
+            throw discoveryFailure("its answer cannot be read");
           }
         });
   }
@@ -86,7 +86,7 @@ public record BalancerSource(URI balancer, HttpClient http) implements LayoutSou
     return reason + " (HTTP " + status + ")";
   }
 
-  private static CompletionException failed(String reason) {
+  private static CompletionException discoveryFailure(String reason) {
     return new CompletionException(new DiscoveryException(reason));
   }
 

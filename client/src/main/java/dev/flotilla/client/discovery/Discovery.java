@@ -19,12 +19,12 @@ import org.jspecify.annotations.Nullable;
  * retries after a pause, so that a cluster that is still starting is found too.
  */
 public final class Discovery {
-  private static final long ASK_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long QUERY_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /**
    * The round trips of a query, including the TCP, TLS and HTTP/2 handshakes of its new connection.
    */
-  private static final int ASK_ROUND_TRIPS = 4;
+  private static final int QUERY_ROUND_TRIPS = 4;
 
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
@@ -42,9 +42,9 @@ public final class Discovery {
    * The timeout of one query. It doubles while all sources time out, because the cause may be a
    * high-latency link.
    */
-  private volatile long askTimeoutNanos = ASK_TIMEOUT_NANOS;
+  private volatile long queryTimeoutNanos = QUERY_TIMEOUT_NANOS;
 
-  private volatile boolean allWereSilent;
+  private volatile boolean allTimedOut;
 
   private Discovery(
       List<LayoutSource> sources,
@@ -71,14 +71,14 @@ public final class Discovery {
       Duration timeout,
       RouterEnvironment environment) {
     Discovery discovery = new Discovery(sources, clusterId, timeout, environment);
-    discovery.queryAll();
+    discovery.queryWithRetries();
     return discovery.found;
   }
 
   /** Like {@link #find}, but queries each source once. */
-  public static CompletableFuture<Layout> askOnce(
+  public static CompletableFuture<Layout> findOnce(
       List<LayoutSource> sources, String clusterId, RouterEnvironment environment) {
-    return askOnce(sources, clusterId, environment, 0);
+    return findOnce(sources, clusterId, environment, 0);
   }
 
   /**
@@ -86,25 +86,25 @@ public final class Discovery {
    *
    * @param distanceNanos the round-trip time to sources at other sites, or 0 if unknown
    */
-  public static CompletableFuture<Layout> askOnce(
+  public static CompletableFuture<Layout> findOnce(
       List<LayoutSource> sources,
       String clusterId,
       RouterEnvironment environment,
       long distanceNanos) {
-    long nanos = ASK_TIMEOUT_NANOS + ASK_ROUND_TRIPS * distanceNanos;
+    long nanos = QUERY_TIMEOUT_NANOS + QUERY_ROUND_TRIPS * distanceNanos;
     Discovery discovery = new Discovery(sources, clusterId, Duration.ofNanos(nanos), environment);
-    discovery.askTimeoutNanos = nanos;
-    var unused = discovery.askEach().thenRun(discovery::fail);
+    discovery.queryTimeoutNanos = nanos;
+    var unused = discovery.queryEach().thenRun(discovery::fail);
     return discovery.found;
   }
 
-  private void queryAll() {
-    var unused = askEach().thenRun(this::retryOrFail);
+  private void queryWithRetries() {
+    var unused = queryEach().thenRun(this::retryOrFail);
   }
 
-  private CompletableFuture<Void> askEach() {
+  private CompletableFuture<Void> queryEach() {
     long leftNanos = Math.max(1, deadlineNanos - environment.ticker().nanoTime());
-    allWereSilent = true;
+    allTimedOut = true;
     CompletableFuture<?>[] queries = new CompletableFuture<?>[sources.size()];
     Arrays.setAll(queries, i -> query(i, leftNanos));
     return CompletableFuture.allOf(queries);
@@ -113,19 +113,19 @@ public final class Discovery {
   private CompletableFuture<Void> query(int i, long leftNanos) {
     LayoutSource source = sources.get(i);
     return source
-        .ask(Duration.ofNanos(Math.min(leftNanos, askTimeoutNanos)))
+        .fetch(Duration.ofNanos(Math.min(leftNanos, queryTimeoutNanos)))
         .thenAccept(layout -> onLayout(source, layout))
         .exceptionally(failure -> {
           Throwable cause = failure.getCause() == null ? failure : failure.getCause();
           // The last attempt may be too short for an answer; its timeout must not hide the real
           // reason.
-          boolean cutShort =
+          boolean timedOut =
               DiscoveryException.NO_ANSWER.equals(cause.getMessage())
                   || environment.ticker().nanoTime() - deadlineNanos >= 0;
-          if (!cutShort) {
-            allWereSilent = false;
+          if (!timedOut) {
+            allTimedOut = false;
           }
-          if (failures.get(i) == null || !cutShort) {
+          if (failures.get(i) == null || !timedOut) {
             failures.set(i, source + ": " + cause.getMessage());
           }
           return null;
@@ -151,9 +151,11 @@ public final class Discovery {
     if (environment.ticker().nanoTime() + PAUSE_NANOS >= deadlineNanos) {
       fail();
     } else {
-      askTimeoutNanos =
-          allWereSilent ? Math.min(2 * askTimeoutNanos, 4 * ASK_TIMEOUT_NANOS) : ASK_TIMEOUT_NANOS;
-      environment.timer().after(PAUSE_NANOS, this::queryAll);
+      queryTimeoutNanos =
+          allTimedOut
+              ? Math.min(2 * queryTimeoutNanos, 4 * QUERY_TIMEOUT_NANOS)
+              : QUERY_TIMEOUT_NANOS;
+      environment.timer().after(PAUSE_NANOS, this::queryWithRetries);
     }
   }
 

@@ -13,5 +13,5 @@ public interface LayoutSource {
    * Fetches the layout without retrying. The future fails with a {@link DiscoveryException} if no
    * valid response arrives in time.
    */
-  CompletableFuture<ClusterLayout> ask(Duration timeout);
+  CompletableFuture<ClusterLayout> fetch(Duration timeout);
 }

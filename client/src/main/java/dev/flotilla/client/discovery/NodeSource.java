@@ -26,7 +26,7 @@ import java.util.concurrent.TimeUnit;
 record NodeSource(NodeAddress address, Network network, boolean tls) implements LayoutSource {
 
   @Override
-  public CompletableFuture<ClusterLayout> ask(Duration timeout) {
+  public CompletableFuture<ClusterLayout> fetch(Duration timeout) {
     return call(channel(), timeout)
         .exceptionallyCompose(failure ->
             reason(Status.fromThrowable(failure), timeout)
@@ -74,13 +74,13 @@ record NodeSource(NodeAddress address, Network network, boolean tls) implements 
     return switch (status.getCode()) {
       case DEADLINE_EXCEEDED -> completedFuture(DiscoveryException.NO_ANSWER);
       // INTERNAL means that the response was not HTTP/2.
-      case UNAVAILABLE, INTERNAL, UNKNOWN -> whyNotConnected(status, timeout);
+      case UNAVAILABLE, INTERNAL, UNKNOWN -> diagnoseConnection(status, timeout);
       case UNIMPLEMENTED -> completedFuture("this is not a Flotilla node of this version");
       default -> completedFuture(String.valueOf(status.getDescription()));
     };
   }
 
-  private CompletableFuture<String> whyNotConnected(Status status, Duration timeout) {
+  private CompletableFuture<String> diagnoseConnection(Status status, Duration timeout) {
     if (DiscoveryException.isRefusedConnection(status.getCause())) {
       return completedFuture("nothing listens there");
     }

@@ -32,14 +32,14 @@ public final class Rediscovery {
   /**
    * Enables rediscovery for a router.
    *
-   * @param search discovers the router's cluster, like {@link Discovery#askOnce}
+   * @param search discovers the router's cluster, like {@link Discovery#findOnce}
    */
   public static void attach(
       Router router, Supplier<CompletableFuture<Layout>> search, RouterEnvironment.Timer timer) {
-    router.whileUnreachable(new Rediscovery(router, search, timer)::searchSoon);
+    router.setUnreachableAction(new Rediscovery(router, search, timer)::scheduleSearch);
   }
 
-  private void searchSoon() {
+  private void scheduleSearch() {
     if (busy.compareAndSet(false, true)) {
       timer.after(
           0,
@@ -55,14 +55,14 @@ public final class Rediscovery {
   private void onResult(@Nullable Layout found, @Nullable Throwable failure) {
     timer.after(PAUSE_NANOS, () -> busy.set(false));
     if (found != null) {
-      router.explainFailures("");
-      router.rediscovered(found);
+      router.setFailureCause("");
+      router.onRediscovered(found);
     }
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       if (cause instanceof DiscoveryException refusal && refusal.isOtherCluster()) {
         // The router must not switch, because the other cluster has different keys, revisions and
         // leases.
-        router.explainFailures(refusal.getMessage() + "; connect again to use that cluster");
+        router.setFailureCause(refusal.getMessage() + "; connect again to use that cluster");
       }
     }
   }

@@ -40,16 +40,19 @@ public final class AnswerFormat {
     return failure(code, false, message);
   }
 
-  static Answer.Builder failure(FailureCode code, boolean unknown, String message) {
+  static Answer.Builder failure(FailureCode code, boolean outcomeUnknown, String message) {
     return Answer.newBuilder()
         .setFailure(
-            Failure.newBuilder().setCode(code.name()).setUnknown(unknown).setMessage(message));
+            Failure.newBuilder()
+                .setCode(code.name())
+                .setUnknown(outcomeUnknown)
+                .setMessage(message));
   }
 
   /** Encodes the response to a write. Clients expect the sum of an add as {@code KIND_ADDED}. */
-  public static Answer.Builder ofWrite(KvRequest.Write write, KvAnswer answer) {
+  public static Answer.Builder encodeWrite(KvRequest.Write write, KvAnswer answer) {
     if (!(write.message().hasAdd() && answer instanceof KvAnswer.Written done)) {
-      return ofKeys(answer);
+      return encodeKv(answer);
     }
     KeyResult.Builder sum =
         result(Kind.KIND_ADDED, done.revision())
@@ -62,15 +65,15 @@ public final class AnswerFormat {
    * Encodes the response to a scan. Fails the scan if it lists a Redis collection for a client that
    * does not know value types and would mistake the collection for a string.
    */
-  public static Answer.Builder ofScan(ScanKeys scan, KvAnswer answer) {
+  public static Answer.Builder encodeScan(ScanKeys scan, KvAnswer answer) {
     if (!scan.getKnowsTypes() && answer instanceof KvAnswer.Keys page) {
       for (KvAnswer.Key key : page.keys()) {
-        if (key.isTyped()) {
+        if (key.isCollection()) {
           return refusal(FailureCode.WRONG_TYPE, unknownType(key.name(), key.type()));
         }
       }
     }
-    return ofKeys(answer);
+    return encodeKv(answer);
   }
 
   /**
@@ -82,7 +85,7 @@ public final class AnswerFormat {
         .formatted(Refusals.printable(key), ValueTypes.name(type));
   }
 
-  public static Answer.Builder ofKeys(KvAnswer answer) {
+  public static Answer.Builder encodeKv(KvAnswer answer) {
     Answer.Builder out = Answer.newBuilder();
     Answer.Builder written =
         switch (answer) {
@@ -90,10 +93,11 @@ public final class AnswerFormat {
               out.setKey(result(Kind.KIND_WRITTEN, done.revision()).setExisted(done.existed()));
           case KvAnswer.Returned done ->
               out.setKey(result(Kind.KIND_RETURNED, done.revision()).setValue(done.value()));
-          case KvAnswer.OutOfBounds left ->
-              out.setKey(result(Kind.KIND_OUT_OF_BOUNDS, left.revision()).setNumber(left.value()));
-          case KvAnswer.ConditionFailed left ->
-              out.setKey(result(Kind.KIND_CONDITION_FAILED, left.revision()));
+          case KvAnswer.OutOfBounds rejected ->
+              out.setKey(
+                  result(Kind.KIND_OUT_OF_BOUNDS, rejected.revision()).setNumber(rejected.value()));
+          case KvAnswer.ConditionFailed rejected ->
+              out.setKey(result(Kind.KIND_CONDITION_FAILED, rejected.revision()));
           case KvAnswer.Found found ->
               out.setKey(
                   result(Kind.KIND_FOUND, found.revision())
@@ -105,16 +109,17 @@ public final class AnswerFormat {
           case KvAnswer.Keys page -> out.setKeys(list(page));
           case KvAnswer.Committed done ->
               out.setCommitted(TxnResults.newBuilder().addAllResults(done.results()));
-          case KvAnswer.OpFailed failed -> ofKeys(failed.cause()).setFailedOp(failed.op());
+          case KvAnswer.OpFailed failed -> encodeKv(failed.cause()).setFailedOp(failed.op());
           case KvAnswer.Sums unused -> throw new IllegalArgumentException("no call asks for sums");
-          case KvAnswer.Due unused ->
+          case KvAnswer.DueKeys unused ->
               throw new IllegalArgumentException("no call asks for due keys");
-          case KvAnswer.Counted unused ->
+          case KvAnswer.KeyCounts unused ->
               throw new IllegalArgumentException("no call asks for counters");
-          case KvAnswer.Claimed unused ->
+          case KvAnswer.KeyReserved unused ->
               throw new IllegalArgumentException("no call carries a claim");
           case KvAnswer.Failed failed ->
-              failure(knownToAll(failed.code()), failed.outcome().isUnknown(), failed.message());
+              failure(
+                  compatibleCode(failed.code()), failed.outcome().isUnknown(), failed.message());
         };
     return written.setGroup(answer.group()).setTerm(answer.term());
   }
@@ -123,7 +128,7 @@ public final class AnswerFormat {
    * Maps a code to one that all releases know. A client of release 0.3 would treat an unknown code
    * as an internal error, and would not retry.
    */
-  private static FailureCode knownToAll(FailureCode code) {
+  private static FailureCode compatibleCode(FailureCode code) {
     return code == FailureCode.KEY_LOCKED ? FailureCode.SLOT_MOVING : code;
   }
 
@@ -149,20 +154,20 @@ public final class AnswerFormat {
     return next == null ? list : list.setNext(next);
   }
 
-  public static Answer.Builder ofKeyspace(MvccAnswer answer) {
+  public static Answer.Builder encodeKeyspace(MvccAnswer answer) {
     Answer.Builder out = Answer.newBuilder().setGroup(answer.group()).setTerm(answer.term());
     return switch (answer) {
       case MvccAnswer.Executed done -> out.setIndex(done.index()).setExecuted(done.result());
       case MvccAnswer.Read read -> out.setIndex(read.index()).setRead(read.result());
-      case KvAnswer.Failed failed -> ofKeys(failed);
+      case KvAnswer.Failed failed -> encodeKv(failed);
     };
   }
 
-  static KvAnswer toKeys(Answer answer, boolean command) {
+  static KvAnswer decodeKv(Answer answer, boolean command) {
     int group = answer.getGroup();
     long term = answer.getTerm();
     if (answer.hasFailedOp()) {
-      KvAnswer cause = toKeys(answer.toBuilder().clearFailedOp().build(), command);
+      KvAnswer cause = decodeKv(answer.toBuilder().clearFailedOp().build(), command);
       return new KvAnswer.OpFailed(group, term, answer.getFailedOp(), cause);
     }
     if (answer.hasCommitted()) {
@@ -198,7 +203,7 @@ public final class AnswerFormat {
               key.getClockMillis(),
               key.getChangeRevision());
       case KIND_ABSENT -> new KvAnswer.Absent(group, term);
-      case KIND_UNSPECIFIED, UNRECOGNIZED -> toFailure(answer, command);
+      case KIND_UNSPECIFIED, UNRECOGNIZED -> decodeFailure(answer, command);
     };
   }
 
@@ -213,14 +218,14 @@ public final class AnswerFormat {
         key.getCollectionBytes());
   }
 
-  static MvccAnswer toKeyspace(Answer answer, boolean command) {
+  static MvccAnswer decodeKeyspace(Answer answer, boolean command) {
     int group = answer.getGroup();
     long term = answer.getTerm();
     return switch (answer.getResultCase()) {
       case EXECUTED ->
           new MvccAnswer.Executed(group, term, answer.getIndex(), answer.getExecuted());
       case READ -> new MvccAnswer.Read(group, term, answer.getIndex(), answer.getRead());
-      default -> toFailure(answer, command);
+      default -> decodeFailure(answer, command);
     };
   }
 
@@ -228,7 +233,7 @@ public final class AnswerFormat {
    * Decodes a failure. A response of any other kind does not match its call, and becomes an
    * internal error.
    */
-  static KvAnswer.Failed toFailure(Answer answer, boolean command) {
+  static KvAnswer.Failed decodeFailure(Answer answer, boolean command) {
     Failure failure = answer.getFailure();
     return KvAnswer.Failed.unanswered(
         answer.getGroup(),

@@ -70,7 +70,7 @@ public final class BalancerService implements KvService, MvccService {
    */
   private volatile @Nullable Layout layout;
 
-  private volatile boolean watchesNames;
+  private volatile boolean supportsNamesOnlyWatch;
 
   public BalancerService(Balancers balancers, TaskLoop loop, RouterEvents events) {
     this.balancers = balancers;
@@ -87,11 +87,11 @@ public final class BalancerService implements KvService, MvccService {
     return send(DESCRIPTIONS, describe, false, options)
         .thenApply(answer -> {
           if (!answer.hasDescription()) {
-            return Optional.of(AnswerFormat.toFailure(answer, false));
+            return Optional.of(AnswerFormat.decodeFailure(answer, false));
           }
           Layout described = Layout.of(answer.getDescription().getLayout());
           layout = described;
-          watchesNames =
+          supportsNamesOnlyWatch =
               answer.getDescription().getWatchesNames() && described.level() >= Levels.V0_6;
           header.set(
               ExchangeHeader.newBuilder()
@@ -108,10 +108,10 @@ public final class BalancerService implements KvService, MvccService {
       return probe(probe.group(), options);
     }
     int queue = ALL_GROUPS;
-    if (request instanceof KvRequest.OnKey one) {
-      queue = slots().groupOf(Slots.of(one.key()));
+    if (request instanceof KvRequest.SingleKey keyRequest) {
+      queue = slots().groupOf(Slots.of(keyRequest.key()));
     } else if (request instanceof KvRequest.Txn txn && !txn.ops().isEmpty()) {
-      KvAnswer refused = txn.refusal();
+      KvAnswer refused = txn.validate();
       if (refused != null) {
         return CompletableFuture.completedFuture(refused);
       }
@@ -119,10 +119,10 @@ public final class BalancerService implements KvService, MvccService {
       queue = TRANSACTIONS - slots().groupOf(Slots.of(CommandOperation.of(first).key(first)));
     }
     boolean command = request.command();
-    return measured(
+    return recordLatency(
         request.op(),
-        send(queue, CallFormat.call(request), command, options),
-        answer -> AnswerFormat.toKeys(answer, command));
+        send(queue, CallFormat.encode(request), command, options),
+        answer -> AnswerFormat.decodeKv(answer, command));
   }
 
   /**
@@ -142,15 +142,19 @@ public final class BalancerService implements KvService, MvccService {
   @Override
   public CompletableFuture<MvccAnswer> execute(MvccRequest request, CallOptions options) {
     boolean command = request instanceof MvccRequest.Execute;
-    boolean waits = request instanceof MvccRequest.Read read && read.minIndex() > 0;
-    Op query = waits ? Op.MVCC_WATCH : Op.MVCC_QUERY;
-    return measured(
+    boolean isLongPoll = request instanceof MvccRequest.Read read && read.minIndex() > 0;
+    Op query = isLongPoll ? Op.MVCC_WATCH : Op.MVCC_QUERY;
+    return recordLatency(
         command ? Op.MVCC_COMMAND : query,
-        send(waits ? LONG_POLLS : request.group(), CallFormat.call(request), command, options),
-        answer -> AnswerFormat.toKeyspace(answer, command));
+        send(
+            isLongPoll ? LONG_POLLS : request.group(),
+            CallFormat.encode(request),
+            command,
+            options),
+        answer -> AnswerFormat.decodeKeyspace(answer, command));
   }
 
-  private <A extends GroupAnswer> CompletableFuture<A> measured(
+  private <A extends GroupAnswer> CompletableFuture<A> recordLatency(
       Op op, CompletableFuture<Answer> sent, Function<Answer, A> decode) {
     long startNanos = loop.nanoTime();
     return sent.thenApply(answer -> {
@@ -175,7 +179,7 @@ public final class BalancerService implements KvService, MvccService {
         .thenApply(answer ->
             WatchPosition.parse(answer.getUpdate().getPosition())
                 .map(found)
-                .orElseGet(() -> failed.apply(AnswerFormat.toFailure(answer, false))));
+                .orElseGet(() -> failed.apply(AnswerFormat.decodeFailure(answer, false))));
   }
 
   /**
@@ -187,7 +191,7 @@ public final class BalancerService implements KvService, MvccService {
     return send(ALL_GROUPS, call, false, options)
         .thenApply(answer -> {
           KvAnswer.Failed failed =
-              answer.hasFailure() ? AnswerFormat.toFailure(answer, false) : null;
+              answer.hasFailure() ? AnswerFormat.decodeFailure(answer, false) : null;
           // A balancer before release 0.6 does not know the call.
           return failed == null || failed.code() == KvAnswer.FailureCode.BAD_REQUEST
               ? Optional.empty()
@@ -202,13 +206,13 @@ public final class BalancerService implements KvService, MvccService {
 
   /** Returns whether {@link #watchNames} also reports a change of only a key's expiry. */
   public boolean watchesExpiry() {
-    return watchesNames;
+    return supportsNamesOnlyWatch;
   }
 
   /** Starts a watch whose events may lack their values. */
   public RemoteWatch watchNames(
       KeyInterval keys, WatchPosition from, WatchPosition awaited, KeyWatch.Listener listener) {
-    return watch(keys, from, awaited, watchesNames, listener);
+    return watch(keys, from, awaited, supportsNamesOnlyWatch, listener);
   }
 
   /**
@@ -247,7 +251,7 @@ public final class BalancerService implements KvService, MvccService {
   private CompletableFuture<Answer> send(
       int queue, Call.Builder call, boolean command, CallOptions options) {
     long deadlineNanos = loop.nanoTime() + options.timeoutNanos();
-    TraceParent trace = options.persistence().traceParent();
+    TraceParent trace = options.retryPolicy().traceParent();
     if (trace != null) {
       call.setTraceparent(trace.parent()).setTracestate(trace.state());
     }

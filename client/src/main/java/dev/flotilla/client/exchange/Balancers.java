@@ -49,7 +49,7 @@ public final class Balancers implements AutoCloseable {
   /** The time to upload a byte at 250 kB per second. */
   private static final long NANOS_PER_BYTE = 4_000;
 
-  private static final int MAX_PROBLEM_BYTES = 2_048;
+  private static final int MAX_ERROR_BODY_BYTES = 2_048;
   private static final Pattern DETAIL = Pattern.compile("\"detail\":\"([^\"]*)\"");
   private static final Pattern TOKEN = Pattern.compile("\\p{Graph}+");
 
@@ -128,7 +128,7 @@ public final class Balancers implements AutoCloseable {
   /**
    * Switches from the failed balancer to the next, unless a concurrent failure has already done so.
    */
-  void failed(int balancer) {
+  void failOver(int balancer) {
     current.compareAndSet(balancer, (balancer + 1) % addresses.size());
   }
 
@@ -171,9 +171,9 @@ public final class Balancers implements AutoCloseable {
     if (response.statusCode() == 200 && type.equals(CallFormat.CONTENT_TYPE)) {
       return response.body();
     }
-    try (InputStream problem = response.body()) {
-      String text = new String(problem.readNBytes(MAX_PROBLEM_BYTES), StandardCharsets.UTF_8);
-      throw refusal(addresses.get(balancer), response.statusCode(), text);
+    try (InputStream errorBody = response.body()) {
+      String text = new String(errorBody.readNBytes(MAX_ERROR_BODY_BYTES), StandardCharsets.UTF_8);
+      throw httpFailure(addresses.get(balancer), response.statusCode(), text);
     }
   }
 
@@ -196,8 +196,8 @@ public final class Balancers implements AutoCloseable {
     }
   }
 
-  private static ExchangeException refusal(URI address, int status, String problem) {
-    Matcher found = DETAIL.matcher(problem);
+  private static ExchangeException httpFailure(URI address, int status, String errorBody) {
+    Matcher found = DETAIL.matcher(errorBody);
     String detail = found.find() ? found.group(1) : "this is not a Flotilla balancer";
     return switch (status) {
       case 401, 403 ->
@@ -217,15 +217,18 @@ public final class Balancers implements AutoCloseable {
               default -> detail;
             };
         // A proxy may have passed the request on before it gave up.
-        boolean unknown = status / 100 != 4 && !problem.contains("\"outcome\":\"not_applied\"");
+        boolean outcomeUnknown =
+            status / 100 != 4 && !errorBody.contains("\"outcome\":\"not_applied\"");
         yield new ExchangeException(
-            FailureCode.UNAVAILABLE, unknown, address + ": " + reason + " (HTTP " + status + ")");
+            FailureCode.UNAVAILABLE,
+            outcomeUnknown,
+            address + ": " + reason + " (HTTP " + status + ")");
       }
     };
   }
 
   /** Converts a connection failure to the failure of the calls that have no response yet. */
-  ExchangeException lost(int balancer, Exception failure) {
+  ExchangeException connectionFailure(int balancer, Exception failure) {
     boolean unsent =
         failure instanceof ConnectException
             || failure instanceof HttpConnectTimeoutException
@@ -233,7 +236,7 @@ public final class Balancers implements AutoCloseable {
     String reason =
         switch (failure) {
           case ConnectException refused -> "nothing listens there";
-          case HttpTimeoutException silent -> "no answer in time";
+          case HttpTimeoutException timeout -> "no answer in time";
           default ->
               TlsFailures.describe(failure)
                   .or(() -> Optional.ofNullable(failure.getMessage()))

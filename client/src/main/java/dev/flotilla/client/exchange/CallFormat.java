@@ -45,7 +45,7 @@ public final class CallFormat {
 
   private CallFormat() {}
 
-  static Call.Builder call(KvRequest request) {
+  static Call.Builder encode(KvRequest request) {
     Call.Builder call = Call.newBuilder();
     return switch (request) {
       case KvRequest.Write write -> {
@@ -60,13 +60,13 @@ public final class CallFormat {
           case DELETE -> call.setDelete(command.getDelete());
           case ADD -> call.setAdd(command.getAdd());
           case TOUCH -> call.setTouch(command.getTouch());
-          default -> throw noCall(request);
+          default -> throw unsupported(request);
         };
       }
       case KvRequest.Read read ->
           switch (read.operation()) {
             case GET -> call.setGet(read.key()).setConsistency(consistency(read.consistency()));
-            default -> throw noCall(request);
+            default -> throw unsupported(request);
           };
       case KvRequest.Scan scan ->
           call.setScan(
@@ -79,18 +79,18 @@ public final class CallFormat {
                   .setNamesOnly(scan.namesOnly())
                   .setKnowsTypes(true));
       case KvRequest.Txn txn -> call.setTxn(TxnOperations.newBuilder().addAllOps(txn.ops()));
-      case KvRequest.Probe unused -> throw noCall(request);
-      case KvRequest.DueKeys unused -> throw noCall(request);
-      case KvRequest.Count unused -> throw noCall(request);
-      case KvRequest.Sizes unused -> throw noCall(request);
+      case KvRequest.Probe unused -> throw unsupported(request);
+      case KvRequest.DueKeys unused -> throw unsupported(request);
+      case KvRequest.Count unused -> throw unsupported(request);
+      case KvRequest.Sizes unused -> throw unsupported(request);
     };
   }
 
-  private static IllegalArgumentException noCall(KvRequest request) {
+  private static IllegalArgumentException unsupported(KvRequest request) {
     return new IllegalArgumentException("an exchange has no " + request.op().text());
   }
 
-  static Call.Builder call(MvccRequest request) {
+  static Call.Builder encode(MvccRequest request) {
     return switch (request) {
       case MvccRequest.Execute execute ->
           Call.newBuilder()
@@ -115,14 +115,14 @@ public final class CallFormat {
    *
    * @throws IllegalArgumentException when the call is of another kind, or a number is out of range
    */
-  public static KvRequest request(Call call) {
+  public static KvRequest decode(Call call) {
     return switch (call.getOpCase()) {
-      case PUT -> new KvRequest.Write(Command.newBuilder().setPut(accepted(call.getPut())));
+      case PUT -> new KvRequest.Write(Command.newBuilder().setPut(sanitize(call.getPut())));
       case DELETE ->
-          new KvRequest.Write(Command.newBuilder().setDelete(accepted(call.getDelete())));
-      case ADD -> new KvRequest.Write(Command.newBuilder().setAdd(accepted(call.getAdd())));
-      case TOUCH -> new KvRequest.Write(Command.newBuilder().setTouch(accepted(call.getTouch())));
-      case WRITE -> new KvRequest.Write(accepted(call.getWrite()));
+          new KvRequest.Write(Command.newBuilder().setDelete(sanitize(call.getDelete())));
+      case ADD -> new KvRequest.Write(Command.newBuilder().setAdd(sanitize(call.getAdd())));
+      case TOUCH -> new KvRequest.Write(Command.newBuilder().setTouch(sanitize(call.getTouch())));
+      case WRITE -> new KvRequest.Write(sanitize(call.getWrite()));
       case TXN -> transaction(call.getTxn().getOpsList());
       case GET ->
           KvRequest.Read.ofValue(
@@ -150,7 +150,7 @@ public final class CallFormat {
         if (hasUnknownFields(op)) {
           throw new IllegalArgumentException("it has a field that this balancer does not know");
         }
-        ops.add(accepted(op));
+        ops.add(sanitize(op));
       } catch (IllegalArgumentException e) {
         throw new IllegalArgumentException(
             Refusals.reason(ops.size(), String.valueOf(e.getMessage())), e);
@@ -176,13 +176,13 @@ public final class CallFormat {
             || message.getAllFields().values().stream().anyMatch(CallFormat::hasUnknownFields));
   }
 
-  private static Command accepted(Command op) {
+  private static Command sanitize(Command op) {
     Command.Builder known = Command.newBuilder();
     switch (op.getOpCase()) {
-      case PUT -> known.setPut(accepted(op.getPut()));
-      case DELETE -> known.setDelete(accepted(op.getDelete()));
-      case ADD -> known.setAdd(accepted(op.getAdd()));
-      case TOUCH -> known.setTouch(accepted(op.getTouch()));
+      case PUT -> known.setPut(sanitize(op.getPut()));
+      case DELETE -> known.setDelete(sanitize(op.getDelete()));
+      case ADD -> known.setAdd(sanitize(op.getAdd()));
+      case TOUCH -> known.setTouch(sanitize(op.getTouch()));
       case CHECK -> known.setCheck(op.getCheck());
       case READ -> known.setRead(op.getRead());
       default -> throw new IllegalArgumentException("it is not an operation on one key");
@@ -190,48 +190,48 @@ public final class CallFormat {
     return known.build();
   }
 
-  private static Put.Builder accepted(Put put) {
+  private static Put.Builder sanitize(Put put) {
     requireNotNegative(put.getTtlMillis());
     requireNotNegative(put.getRestoredRevision());
     Put.Builder known = put.toBuilder().setUnknownFields(NO_FIELDS);
     // An empty condition would waste space in the log.
     return put.getCondition().getTestCase() == Condition.TestCase.TEST_NOT_SET
         ? known.clearCondition()
-        : known.setCondition(accepted(put.getCondition()));
+        : known.setCondition(sanitize(put.getCondition()));
   }
 
-  private static Delete.Builder accepted(Delete delete) {
+  private static Delete.Builder sanitize(Delete delete) {
     return delete.toBuilder()
         .setUnknownFields(NO_FIELDS)
-        .setCondition(accepted(delete.getCondition()));
+        .setCondition(sanitize(delete.getCondition()));
   }
 
   /**
    * Sets both bounds explicitly, as balancers of all releases do, because deduplication recognises
    * a retry by its fields.
    */
-  private static Add.Builder accepted(Add add) {
+  private static Add.Builder sanitize(Add add) {
     requireNotNegative(add.getTtlMillis());
     Add.Builder known =
         add.toBuilder()
             .setUnknownFields(NO_FIELDS)
             .setMin(add.hasMin() ? add.getMin() : Long.MIN_VALUE)
             .setMax(add.hasMax() ? add.getMax() : Long.MAX_VALUE);
-    return add.hasCondition() ? known.setCondition(accepted(add.getCondition())) : known;
+    return add.hasCondition() ? known.setCondition(sanitize(add.getCondition())) : known;
   }
 
-  private static Touch.Builder accepted(Touch touch) {
+  private static Touch.Builder sanitize(Touch touch) {
     requireNotNegative(touch.getTtlMillis());
     return touch.toBuilder()
         .setUnknownFields(NO_FIELDS)
-        .setCondition(accepted(touch.getCondition()));
+        .setCondition(sanitize(touch.getCondition()));
   }
 
   /**
    * Normalises a condition. In a call, {@code absent} or {@code present} applies even if the field
    * is set to false, which a group would reject.
    */
-  private static Condition accepted(Condition condition) {
+  private static Condition sanitize(Condition condition) {
     return switch (condition.getTestCase()) {
       case REVISION_IS -> Conditions.revisionIs(condition.getRevisionIs());
       case CHANGE_REVISION_IS -> Conditions.changeRevisionIs(condition.getChangeRevisionIs());

@@ -110,12 +110,12 @@ final class CallQueue {
     Cancellable deadline = after(call.deadlineNanos - loop.nanoTime(), () -> expire(call));
     loop.whenDone(
         call.answer,
-        (answer, bug) -> {
+        (answer, failure) -> {
           deadline.cancel();
-          forget(call);
+          onCallDone(call);
         });
     waiting.add(call);
-    sendSoon();
+    scheduleSend();
   }
 
   private static void refuse(PendingCall call, FailureCode code, String reason) {
@@ -135,18 +135,18 @@ final class CallQueue {
     }
   }
 
-  private void forget(PendingCall call) {
+  private void onCallDone(PendingCall call) {
     pendingCalls--;
     pendingBytes -= call.bytes;
     CallerIdentity identity = call.identity;
-    if (call.numberedHere && identity != null) {
+    if (call.numberedByQueue && identity != null) {
       session.end(identity.seq());
     }
-    sendSoon();
+    scheduleSend();
   }
 
   /** Schedules a send after the event loop's pending tasks, so that their calls share a request. */
-  private void sendSoon() {
+  private void scheduleSend() {
     if (!sendScheduled && !waiting.isEmpty()) {
       sendScheduled = true;
       loop.execute(this::send);
@@ -160,13 +160,13 @@ final class CallQueue {
       waiting.removeFirst();
     }
     while (openRequests < mode.maxRequests) {
-      ExchangeHeader sent = header.get();
-      List<PendingCall> batch = nextBatch(sent.getUser());
+      ExchangeHeader requestHeader = header.get();
+      List<PendingCall> batch = nextBatch(requestHeader.getUser());
       if (batch.isEmpty()) {
         return;
       }
       openRequests++;
-      new OpenRequest().start(sent, batch);
+      new OpenRequest().start(requestHeader, batch);
     }
   }
 
@@ -175,10 +175,10 @@ final class CallQueue {
     long bytes = 0;
     while (!waiting.isEmpty() && batch.size() < mode.maxCalls) {
       PendingCall call = waiting.getFirst();
-      call.sendOnlyAs(user);
+      call.requireSameUser(user);
       if (!call.answer.isDone()) {
         bytes += call.bytes;
-        if ((bytes > MAX_BATCH_BYTES && !batch.isEmpty()) || !number(call)) {
+        if ((bytes > MAX_BATCH_BYTES && !batch.isEmpty()) || !assignSequenceNumber(call)) {
           break;
         }
         batch.add(call);
@@ -192,21 +192,22 @@ final class CallQueue {
    * Assigns a sequence number if the call needs one. Returns false while the session's window is
    * full.
    */
-  private boolean number(PendingCall call) {
+  private boolean assignSequenceNumber(PendingCall call) {
     if (call.command && call.identity == null) {
       call.identity = session.begin();
-      call.numberedHere = call.identity != null;
-      return call.numberedHere;
+      call.numberedByQueue = call.identity != null;
+      return call.numberedByQueue;
     }
     return true;
   }
 
   private void retryOrGiveUp(PendingCall call, FailureCode code) {
-    long full = Math.min(MAX_PAUSE_NANOS, FIRST_PAUSE_NANOS << Math.min(call.attempts - 1, 16));
-    long pauseNanos = full / 2 + loop.environment().random().nextLong(full / 2);
+    long maxPauseNanos =
+        Math.min(MAX_PAUSE_NANOS, FIRST_PAUSE_NANOS << Math.min(call.attempts - 1, 16));
+    long pauseNanos = maxPauseNanos / 2 + loop.environment().random().nextLong(maxPauseNanos / 2);
     // An attempt just before the deadline would time out, turning a definite failure into an
     // unknown outcome.
-    if (!code.retryable() || call.deadlineNanos - loop.nanoTime() < 2 * full) {
+    if (!code.retryable() || call.deadlineNanos - loop.nanoTime() < 2 * maxPauseNanos) {
       call.giveUp();
       return;
     }
@@ -216,7 +217,7 @@ final class CallQueue {
         pauseNanos,
         () -> {
           waiting.addFirst(call); // the session's window cannot advance past this call
-          sendSoon();
+          scheduleSend();
         });
   }
 
@@ -227,49 +228,49 @@ final class CallQueue {
     private Cancellable watchdog = () -> {};
     private boolean ended;
 
-    void start(ExchangeHeader sent, List<PendingCall> batch) {
+    void start(ExchangeHeader requestHeader, List<PendingCall> batch) {
       long nowNanos = loop.nanoTime();
       List<Call> calls = new ArrayList<>();
       for (PendingCall call : batch) {
         unanswered.put(calls.size(), call);
-        calls.add(call.send(nowNanos));
+        calls.add(call.beginAttempt(nowNanos));
       }
       long leftNanos =
           batch.stream().mapToLong(call -> call.deadlineNanos - nowNanos).max().orElseThrow();
-      Future<?> reader = balancers.start(() -> read(sent, calls, leftNanos));
+      Future<?> reader = balancers.start(() -> read(requestHeader, calls, leftNanos));
       watchdog =
           after(
               leftNanos + GRACE_NANOS,
               () -> {
-                end(balancers.lost(balancer, new IOException("no answer in time")));
+                end(balancers.connectionFailure(balancer, new IOException("no answer in time")));
                 reader.cancel(true);
               });
     }
 
     /** Sends the calls and reads their responses. Runs on a dedicated thread. */
-    private void read(ExchangeHeader sent, List<Call> calls, long leftNanos) {
+    private void read(ExchangeHeader requestHeader, List<Call> calls, long leftNanos) {
       ExchangeException cause;
-      try (InputStream in = balancers.send(balancer, sent, calls, leftNanos)) {
+      try (InputStream in = balancers.send(balancer, requestHeader, calls, leftNanos)) {
         for (Answer next = AnswerFormat.read(in); next != null; next = AnswerFormat.read(in)) {
           Answer answer = next;
           loop.execute(() -> onAnswer(answer));
         }
-        cause = balancers.lost(balancer, new IOException("its response ended early"));
+        cause = balancers.connectionFailure(balancer, new IOException("its response ended early"));
       } catch (ExchangeException e) {
         cause = e;
       } catch (IOException | RuntimeException e) {
-        cause = balancers.lost(balancer, e);
+        cause = balancers.connectionFailure(balancer, e);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
         return; // interrupted by the watchdog, or because the client is closed
       }
-      ExchangeException ofUnanswered = cause;
-      loop.execute(() -> end(ofUnanswered));
+      ExchangeException finalCause = cause;
+      loop.execute(() -> end(finalCause));
     }
 
     private void onAnswer(Answer answer) {
       if (answer.hasOtherUser()) {
-        onOtherUser(answer.getOtherUser());
+        onUserChanged(answer.getOtherUser());
         return;
       }
       PendingCall call = unanswered.remove(answer.getCall());
@@ -282,13 +283,13 @@ final class CallQueue {
       }
       FailureCode code = AnswerFormat.code(answer.getFailure());
       if (code == FailureCode.NO_LEADER || code == FailureCode.TIMEOUT) {
-        balancers.failed(balancer); // this balancer may be cut off from the nodes
+        balancers.failOver(balancer); // this balancer may be cut off from the nodes
       }
       call.attemptFailed(code, answer);
       retryOrGiveUp(call, code);
     }
 
-    private void onOtherUser(String user) {
+    private void onUserChanged(String user) {
       header.updateAndGet(known -> known.toBuilder().setUser(user).build());
       failUnanswered(
           new ExchangeException(FailureCode.UNAVAILABLE, false, "the client's user has changed"));
@@ -302,15 +303,15 @@ final class CallQueue {
       watchdog.cancel();
       openRequests--;
       if (!unanswered.isEmpty() && cause.code == FailureCode.UNAVAILABLE) {
-        balancers.failed(balancer);
+        balancers.failOver(balancer);
       }
       failUnanswered(cause);
-      sendSoon();
+      scheduleSend();
     }
 
     private void failUnanswered(ExchangeException cause) {
       for (PendingCall call : unanswered.values()) {
-        call.attemptFailed(cause.code, cause.unknown, cause.reason());
+        call.attemptFailed(cause.code, cause.outcomeUnknown, cause.reason());
         retryOrGiveUp(call, cause.code);
       }
       unanswered.clear();

@@ -12,12 +12,12 @@ final class ExchangeException extends Exception {
   final FailureCode code;
 
   /** Whether the balancer may have executed calls that it has not answered. */
-  final boolean unknown;
+  final boolean outcomeUnknown;
 
-  ExchangeException(FailureCode code, boolean unknown, String message) {
+  ExchangeException(FailureCode code, boolean outcomeUnknown, String message) {
     super(message, null, false, false);
     this.code = code;
-    this.unknown = unknown;
+    this.outcomeUnknown = outcomeUnknown;
   }
 
   String reason() {

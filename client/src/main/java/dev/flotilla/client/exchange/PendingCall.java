@@ -28,7 +28,7 @@ final class PendingCall {
   @Nullable CallerIdentity identity;
 
   /** Whether the {@link CallQueue} assigned the sequence number, rather than the caller. */
-  boolean numberedHere;
+  boolean numberedByQueue;
 
   boolean inFlight;
   int attempts;
@@ -52,7 +52,7 @@ final class PendingCall {
   }
 
   /** Marks the call as in flight, and returns the message for the next attempt. */
-  Call send(long nowNanos) {
+  Call beginAttempt(long nowNanos) {
     inFlight = true;
     attempts++;
     long leftMillis = Math.max(1, TimeUnit.NANOSECONDS.toMillis(deadlineNanos - nowNanos));
@@ -68,9 +68,9 @@ final class PendingCall {
     return attempt.build();
   }
 
-  void attemptFailed(FailureCode newCode, boolean unknown, String newReason) {
+  void attemptFailed(FailureCode newCode, boolean outcomeUnknown, String newReason) {
     inFlight = false;
-    maybeApplied |= unknown && command;
+    maybeApplied |= outcomeUnknown && command;
     code = newCode;
     reason = newReason;
     failedOp = -1;
@@ -86,7 +86,7 @@ final class PendingCall {
    * Fails a command that may already have been applied under a different user, because retries are
    * deduplicated per user. Call before each attempt.
    */
-  void sendOnlyAs(String nextUser) {
+  void requireSameUser(String nextUser) {
     if (maybeApplied && !nextUser.equals(user)) {
       attemptFailed(FailureCode.UNAVAILABLE, true, "the client's user changed before a retry");
       giveUp();

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RemoteWatch {
   /** The read timeout. A balancer reports an idle watch's position every ten seconds. */
-  private static final long MAX_SILENCE_NANOS = TimeUnit.SECONDS.toNanos(30);
+  private static final long READ_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   /**
    * The delay before a broken watch is reported as ended, so that no listener reconnects in a busy
@@ -53,7 +53,7 @@ public final class RemoteWatch {
     reader =
         balancers.start(() -> {
           try {
-            if (!follow(header, watch)) {
+            if (!streamUpdates(header, watch)) {
               Thread.sleep(PAUSE_MILLIS);
             }
           } catch (InterruptedException closed) {
@@ -68,14 +68,14 @@ public final class RemoteWatch {
    * Streams updates to the listener. Returns false if the stream broke, and true if the listener is
    * done.
    */
-  private boolean follow(ExchangeHeader header, Call watch) throws InterruptedException {
-    try (InputStream in = balancers.send(balancer, header, List.of(watch), MAX_SILENCE_NANOS)) {
+  private boolean streamUpdates(ExchangeHeader header, Call watch) throws InterruptedException {
+    try (InputStream in = balancers.send(balancer, header, List.of(watch), READ_TIMEOUT_NANOS)) {
       for (Answer answer = next(in); answer != null; answer = next(in)) {
         if (!answer.hasUpdate()) {
           throw new ExchangeException(
               AnswerFormat.code(answer.getFailure()),
               false,
-              AnswerFormat.toFailure(answer, false).message());
+              AnswerFormat.decodeFailure(answer, false).message());
         }
         if (!awaitListener() || !deliver(answer.getUpdate())) {
           return true;
@@ -86,27 +86,27 @@ public final class RemoteWatch {
         listener.lost(e.reason());
         return true;
       }
-      balancers.failed(balancer);
+      balancers.failOver(balancer);
     } catch (IOException e) {
       if (!Thread.currentThread().isInterrupted()) {
-        balancers.failed(balancer);
+        balancers.failOver(balancer);
       }
     }
     return false;
   }
 
   private @Nullable Answer next(InputStream in) throws IOException {
-    RouterEnvironment.Cancellable silence =
+    RouterEnvironment.Cancellable timeout =
         timer.after(
-            MAX_SILENCE_NANOS,
+            READ_TIMEOUT_NANOS,
             () -> {
-              balancers.failed(balancer);
+              balancers.failOver(balancer);
               close();
             });
     try {
       return AnswerFormat.read(in);
     } finally {
-      silence.cancel();
+      timeout.cancel();
     }
   }
 

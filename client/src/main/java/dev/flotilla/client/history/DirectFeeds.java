@@ -40,7 +40,7 @@ public record DirectFeeds(
     private Cursor cursor;
 
     /** The batch that has been read but not yet delivered, if any. */
-    private HistoryReader.@Nullable Batch held;
+    private HistoryReader.@Nullable Batch undelivered;
 
     private boolean reading;
     private boolean closed;
@@ -59,13 +59,13 @@ public record DirectFeeds(
 
     @Override
     public void resume() {
-      HistoryReader.Batch batch = held;
+      HistoryReader.Batch batch = undelivered;
       if (batch != null && !closed && (batch.events().isEmpty() || subscriber.isReady())) {
-        held = null;
+        undelivered = null;
         cursor = batch.cursor();
         deliver(batch);
       }
-      if (!closed && !reading && held == null && subscriber.isReady()) {
+      if (!closed && !reading && undelivered == null && subscriber.isReady()) {
         read();
       }
     }
@@ -73,11 +73,11 @@ public record DirectFeeds(
     private void deliver(HistoryReader.Batch batch) {
       try {
         if (!batch.events().isEmpty()) {
-          subscriber.take(batch.events(), cursor.next());
+          subscriber.onEvents(batch.events(), cursor.next());
         }
       } catch (RuntimeException e) {
         close();
-        subscriber.failed();
+        subscriber.onFailure();
         throw e;
       }
     }
@@ -93,11 +93,11 @@ public record DirectFeeds(
               return;
             }
             if (result instanceof HistoryReader.Batch batch) {
-              held = batch;
+              undelivered = batch;
               resume();
             } else if (result instanceof HistoryReader.Compacted) {
               close();
-              subscriber.compacted();
+              subscriber.onCompacted();
             } else {
               loop.retrySince(startNanos, this::resume);
             }
@@ -107,7 +107,7 @@ public record DirectFeeds(
     @Override
     public void close() {
       closed = true;
-      held = null;
+      undelivered = null;
     }
   }
 }

@@ -34,13 +34,13 @@ public interface Feeds {
      *     events of all slot migrations
      * @param next the first log index that the events do not cover
      */
-    void take(List<Event> events, long next);
+    void onEvents(List<Event> events, long next);
 
     /** Called when the subscription ends because its next events have been compacted. */
-    void compacted();
+    void onCompacted();
 
-    /** Called when the subscription ends because {@link #take} threw. */
-    void failed();
+    /** Called when the subscription ends because {@link #onEvents} threw. */
+    void onFailure();
   }
 
   interface Subscription {

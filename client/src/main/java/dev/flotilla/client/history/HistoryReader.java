@@ -89,16 +89,18 @@ public record HistoryReader(
    * Reads the next events. An up-to-date cursor first waits for a new log entry, with a small
    * query, so any number of readers can wait concurrently.
    *
-   * @param previous whether events include previous values
-   * @param wait the options for the long poll
+   * @param withPrevious whether events include previous values
+   * @param pollOptions the options for the long poll
    */
   public CompletableFuture<Result> next(
-      Cursor from, KeyInterval keys, boolean previous, CallOptions wait) {
+      Cursor from, KeyInterval keys, boolean withPrevious, CallOptions pollOptions) {
     if (!from.upToDate) {
-      return read(from, keys, previous);
+      return read(from, keys, withPrevious);
     }
     return service
-        .execute(new MvccRequest.Read(group, STATE, Consistency.STALE, from.index + 1, false), wait)
+        .execute(
+            new MvccRequest.Read(group, STATE, Consistency.STALE, from.index + 1, false),
+            pollOptions)
         .thenCompose(answer -> {
           if (!(answer instanceof MvccAnswer.Read state)
               || state.result().getStatus() != Status.STATUS_OK) {
@@ -106,10 +108,11 @@ public record HistoryReader(
           }
           long newest = state.result().getRevision();
           boolean upToDate = newest < from.next;
-          Cursor now = new Cursor(from.next, Math.max(from.index, state.index()), upToDate);
+          Cursor advanced = new Cursor(from.next, Math.max(from.index, state.index()), upToDate);
           return upToDate
-              ? CompletableFuture.completedFuture(new Batch(List.of(), now, newest, state.term()))
-              : read(now, keys, previous);
+              ? CompletableFuture.completedFuture(
+                  new Batch(List.of(), advanced, newest, state.term()))
+              : read(advanced, keys, withPrevious);
         });
   }
 
@@ -117,20 +120,20 @@ public record HistoryReader(
    * Like {@link #next}, but the query for the events does the waiting. That saves a round trip, and
    * occupies one of the few in-flight requests for large responses that a connection allows.
    */
-  public CompletableFuture<Result> read(Cursor from, KeyInterval keys, boolean previous) {
+  public CompletableFuture<Result> read(Cursor from, KeyInterval keys, boolean withPrevious) {
     ReadEvents query =
         filter
             .query()
             .setRevision(from.next)
             .setKey(keys.start())
             .setRangeEnd(keys.end() == null ? KeyInterval.UNBOUNDED : keys.end())
-            .setPrevKv(previous)
+            .setPrevKv(withPrevious)
             .setFollowsMoves(true)
             .build();
-    return page(query, from.upToDate ? from.index + 1 : from.index, new ArrayList<>());
+    return readPage(query, from.upToDate ? from.index + 1 : from.index, new ArrayList<>());
   }
 
-  private CompletableFuture<Result> page(ReadEvents query, long minIndex, List<Event> events) {
+  private CompletableFuture<Result> readPage(ReadEvents query, long minIndex, List<Event> events) {
     Query request = Query.newBuilder().setEvents(query).build();
     return service
         .execute(new MvccRequest.Read(group, request, Consistency.STALE, minIndex, true), options)
@@ -157,7 +160,7 @@ public record HistoryReader(
       if (query.getPrevKv() && bytesOf(events) > MAX_BYTES_WITH_PREVIOUS) {
         rest.setPrevKv(false);
       }
-      return page(rest.build(), index, events);
+      return readPage(rest.build(), index, events);
     }
     Cursor cursor = new Cursor(next, index, next > result.getRevision());
     return CompletableFuture.completedFuture(

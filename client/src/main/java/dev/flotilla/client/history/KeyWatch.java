@@ -41,12 +41,12 @@ public final class KeyWatch {
   private static final long PROGRESS_NANOS = 10_000_000_000L;
 
   /** A new watch waits this long for all groups. Then it begins with those that have answered. */
-  private static final long START_NANOS = 1_000_000_000L;
+  private static final long START_TIMEOUT_NANOS = 1_000_000_000L;
 
   /** The bounds of the polling interval while waiting for a position to be reached. */
-  private static final long FIRST_LOOK_NANOS = 1_000_000L;
+  private static final long MIN_POLL_NANOS = 1_000_000L;
 
-  private static final long MAX_LOOK_NANOS = 250_000_000L;
+  private static final long MAX_POLL_NANOS = 250_000_000L;
 
   /** The position in a group in which the watch has not begun. A watch cannot resume from it. */
   private static final long NOT_BEGUN = 0;
@@ -109,12 +109,12 @@ public final class KeyWatch {
   private final SortedMap<Integer, Long> positions = new TreeMap<>();
 
   /** The watches on the current groups, by group id. */
-  private final SortedMap<Integer, GroupWatch> parts = new TreeMap<>();
+  private final SortedMap<Integer, GroupWatch> groupWatches = new TreeMap<>();
 
   /**
    * The running query for the position of a new watch, or for the next position after lost changes.
    */
-  private @Nullable EpochRound<MvccAnswer> round;
+  private @Nullable EpochRound<MvccAnswer> positionQuery;
 
   private boolean begun;
   private boolean closed;
@@ -146,7 +146,7 @@ public final class KeyWatch {
         begun = true;
         followLayout();
       } else {
-        loop.after(START_NANOS, findPosition(this::report)::stop);
+        loop.after(START_TIMEOUT_NANOS, findPosition(this::report)::stop);
       }
       loop.after(PROGRESS_NANOS, this::reportProgress);
     });
@@ -154,36 +154,36 @@ public final class KeyWatch {
 
   // ---- start-up ----
 
-  private EpochRound<MvccAnswer> findPosition(Runnable then) {
-    EpochRound<MvccAnswer> asked = watches.askAllGroups();
-    round = asked;
+  private EpochRound<MvccAnswer> findPosition(Runnable callback) {
+    EpochRound<MvccAnswer> query = watches.queryPositions();
+    positionQuery = query;
     loop.whenDone(
-        asked.result(),
-        (result, bug) -> {
-          if (bug != null) {
+        query.result(),
+        (result, failure) -> {
+          if (failure != null) {
             fail();
           } else if (!closed) {
-            round = null;
+            positionQuery = null;
             beginAt(result);
-            then.run();
+            callback.run();
             followLayout();
           }
         });
-    return asked;
+    return query;
   }
 
   private void beginAt(EpochRound.Result<MvccAnswer> found) {
-    closeParts();
+    closeGroupWatches();
     positions.clear();
     positions.putAll(KeyWatches.positionOf(found).entries());
     begun = true;
     for (int group : found.layout().kvGroups()) {
-      GroupWatch part = new GroupWatch(group, found.layout().slots().epochOf(group));
-      parts.put(group, part);
+      GroupWatch groupWatch = new GroupWatch(group, found.layout().slots().epochOf(group));
+      groupWatches.put(group, groupWatch);
       if (found.answers().get(group) instanceof MvccAnswer.Read state) {
-        part.subscribe(state);
+        groupWatch.subscribe(state);
       } else {
-        part.join();
+        groupWatch.join();
       }
     }
   }
@@ -193,8 +193,8 @@ public final class KeyWatch {
    * notified, so that a watch resumed from it reports the loss too. The other groups deliver
    * changes meanwhile.
    */
-  private void lose(String reason) {
-    if (round == null && !closed) {
+  private void reportLoss(String reason) {
+    if (positionQuery == null && !closed) {
       var unused = findPosition(() -> listener.missed(position()));
       listener.lost(reason);
     }
@@ -209,44 +209,45 @@ public final class KeyWatch {
     Layout layout = watches.layout();
     SlotTable slots = layout.slots();
     List<Integer> groups = layout.kvGroups();
-    for (int group : List.copyOf(parts.keySet())) {
+    for (int group : List.copyOf(groupWatches.keySet())) {
       if (!groups.contains(group)) {
-        retire(group, slots);
+        removeGroup(group, slots);
       }
     }
     for (int group : slots.groupEpochs().keySet()) {
       if (!groups.contains(group) && !isPast(group, slots.frozenIndex(group))) {
-        lose("group " + group + " was removed before its last changes were read");
+        reportLoss("group " + group + " was removed before its last changes were read");
       }
     }
     for (int group : groups) {
-      if (!parts.containsKey(group)) {
-        add(group, slots);
+      if (!groupWatches.containsKey(group)) {
+        addGroup(group, slots);
       }
     }
   }
 
-  private void retire(int group, SlotTable slots) {
+  private void removeGroup(int group, SlotTable slots) {
     positionIn(group);
-    Optional.ofNullable(parts.remove(group)).ifPresent(GroupWatch::close);
+    Optional.ofNullable(groupWatches.remove(group)).ifPresent(GroupWatch::close);
     if (!slots.groupEpochs().containsKey(group)) {
       positions.remove(group); // the group never had a key
     }
   }
 
-  private void add(int group, SlotTable slots) {
-    GroupWatch part = new GroupWatch(group, 1);
-    parts.put(group, part);
+  private void addGroup(int group, SlotTable slots) {
+    GroupWatch groupWatch = new GroupWatch(group, 1);
+    groupWatches.put(group, groupWatch);
     Long given = positions.get(group);
     if (given == null) {
       // Release 0.1 leaves a group out of a position until the watch has begun in it.
-      boolean founder = slots.slotCount(group) > 0 && !slots.groupEpochs().containsKey(group);
-      positions.put(group, founder ? NOT_BEGUN : 1L);
+      boolean isInitialGroup =
+          slots.slotCount(group) > 0 && !slots.groupEpochs().containsKey(group);
+      positions.put(group, isInitialGroup ? NOT_BEGUN : 1L);
     } else if (given == NOT_BEGUN) {
-      lose("the watch had not begun in group " + group);
+      reportLoss("the watch had not begun in group " + group);
       return;
     }
-    part.join();
+    groupWatch.join();
   }
 
   /** The part of the watch in one group. */
@@ -259,7 +260,7 @@ public final class KeyWatch {
     private MvccAnswer.@Nullable Read state;
     private Feeds.@Nullable Subscription subscription;
     private boolean atMarker;
-    private boolean over;
+    private boolean stopped;
 
     GroupWatch(int group, long firstEpoch) {
       this.group = group;
@@ -271,47 +272,49 @@ public final class KeyWatch {
      * deliver changes meanwhile.
      */
     void join() {
-      if (over) {
+      if (stopped) {
         return;
       }
       loop.whenDone(
           watches.readState(group),
           (answer, ignored) -> {
-            if (over) {
+            if (stopped) {
               return;
             }
             boolean begins = positionIn(group) == NOT_BEGUN;
-            if (answer instanceof MvccAnswer.Read now
-                && KeyWatches.epochOf(now) >= (begins ? firstEpoch : 1)) {
-              join(now, begins);
+            if (answer instanceof MvccAnswer.Read groupState
+                && KeyWatches.epochOf(groupState) >= (begins ? firstEpoch : 1)) {
+              join(groupState, begins);
             } else {
               loop.retry(this::join);
             }
           });
     }
 
-    private void join(MvccAnswer.Read now, boolean begins) {
-      long newest = now.result().getRevision();
-      if (begins && KeyWatches.epochOf(now) != firstEpoch) {
-        lose("slots moved before the watch began in group " + group);
-      } else if (positionIn(group) > Math.max(newest, now.index()) + 1) {
-        lose("the position is ahead of the log of group " + group);
+    private void join(MvccAnswer.Read groupState, boolean begins) {
+      long newest = groupState.result().getRevision();
+      if (begins && KeyWatches.epochOf(groupState) != firstEpoch) {
+        reportLoss("slots moved before the watch began in group " + group);
+      } else if (positionIn(group) > Math.max(newest, groupState.index()) + 1) {
+        reportLoss("the position is ahead of the log of group " + group);
       } else {
         if (begins) {
           positions.put(group, newest + 1);
         }
-        subscribe(now);
-        if (parts.values().stream().allMatch(part -> part.subscription != null)) {
+        subscribe(groupState);
+        if (groupWatches.values().stream()
+            .allMatch(groupWatch -> groupWatch.subscription != null)) {
           report();
         }
       }
     }
 
-    void subscribe(MvccAnswer.Read now) {
+    void subscribe(MvccAnswer.Read groupState) {
       // The old subscription closes last, so that a shared feed does not become idle in between.
       Feeds.Subscription old = subscription;
-      state = now;
-      subscription = feeds.subscribe(group, range, positions.getOrDefault(group, 1L), now, this);
+      state = groupState;
+      subscription =
+          feeds.subscribe(group, range, positions.getOrDefault(group, 1L), groupState, this);
       if (old != null) {
         old.close();
       }
@@ -323,18 +326,18 @@ public final class KeyWatch {
     }
 
     @Override
-    public void take(List<Event> events, long next) {
+    public void onEvents(List<Event> events, long next) {
       if (!listener.isPermitted()) {
         fail();
         return;
       }
-      Event marker = firstClosedMarker(events);
+      Event marker = firstBlockingMarker(events);
       long end = marker == null ? next : marker.getKv().getModRevision();
       positions.put(group, end);
       if (marker != null && state != null) {
         atMarker = true;
         subscribe(state);
-        awaitSource(marker, FIRST_LOOK_NANOS);
+        awaitSource(marker, MIN_POLL_NANOS);
       }
       List<Event> changes = new ArrayList<>(events.size());
       for (Event event : events) {
@@ -351,7 +354,7 @@ public final class KeyWatch {
       }
     }
 
-    private @Nullable Event firstClosedMarker(List<Event> events) {
+    private @Nullable Event firstBlockingMarker(List<Event> events) {
       for (Event event : events) {
         if (event.hasMovedIn() && !mayPass(event)) {
           return event;
@@ -372,26 +375,26 @@ public final class KeyWatch {
       loop.after(
           pauseNanos,
           () -> {
-            if (over) {
+            if (stopped) {
               return;
             }
             if (mayPass(marker)) {
               atMarker = false;
               resume();
             } else {
-              awaitSource(marker, Math.min(MAX_LOOK_NANOS, 2 * pauseNanos));
+              awaitSource(marker, Math.min(MAX_POLL_NANOS, 2 * pauseNanos));
             }
           });
     }
 
     @Override
-    public void compacted() {
+    public void onCompacted() {
       subscription = null;
-      lose("the changes of group " + group + " since the position are gone");
+      reportLoss("the changes of group " + group + " since the position are gone");
     }
 
     @Override
-    public void failed() {
+    public void onFailure() {
       fail();
     }
 
@@ -402,7 +405,7 @@ public final class KeyWatch {
     }
 
     void close() {
-      over = true;
+      stopped = true;
       if (subscription != null) {
         subscription.close();
         subscription = null;
@@ -414,10 +417,10 @@ public final class KeyWatch {
 
   /** Brings a group's position up to date, and returns it. */
   private long positionIn(int group) {
-    GroupWatch part = parts.get(group);
-    return part == null || part.subscription == null
+    GroupWatch groupWatch = groupWatches.get(group);
+    return groupWatch == null || groupWatch.subscription == null
         ? positions.getOrDefault(group, NOT_BEGUN)
-        : positions.merge(group, part.subscription.next(), Math::max);
+        : positions.merge(group, groupWatch.subscription.next(), Math::max);
   }
 
   private boolean isPast(int group, long index) {
@@ -425,8 +428,8 @@ public final class KeyWatch {
   }
 
   private WatchPosition position() {
-    for (Map.Entry<Integer, GroupWatch> part : parts.entrySet()) {
-      positionIn(part.getKey());
+    for (Map.Entry<Integer, GroupWatch> groupWatch : groupWatches.entrySet()) {
+      positionIn(groupWatch.getKey());
     }
     return new WatchPosition(new TreeMap<>(positions));
   }
@@ -436,7 +439,7 @@ public final class KeyWatch {
    * begun in all groups.
    */
   private void report() {
-    if (begun && !closed && round == null && !positions.containsValue(NOT_BEGUN)) {
+    if (begun && !closed && positionQuery == null && !positions.containsValue(NOT_BEGUN)) {
       listener.reached(position());
     }
   }
@@ -457,20 +460,20 @@ public final class KeyWatch {
 
   /** Reports the position as soon as it reaches {@code awaited}. May be called by any thread. */
   public void reportAt(WatchPosition awaited) {
-    loop.execute(() -> reportAt(awaited, FIRST_LOOK_NANOS));
+    loop.execute(() -> reportAt(awaited, MIN_POLL_NANOS));
   }
 
   private void reportAt(WatchPosition awaited, long pauseNanos) {
     if (position().hasReached(awaited)) {
       report();
     } else if (!closed) {
-      loop.after(pauseNanos, () -> reportAt(awaited, Math.min(MAX_LOOK_NANOS, 2 * pauseNanos)));
+      loop.after(pauseNanos, () -> reportAt(awaited, Math.min(MAX_POLL_NANOS, 2 * pauseNanos)));
     }
   }
 
   /** Resumes when the listener is ready again. May be called by any thread. */
   public void resume() {
-    loop.execute(() -> List.copyOf(parts.values()).forEach(GroupWatch::resume));
+    loop.execute(() -> List.copyOf(groupWatches.values()).forEach(GroupWatch::resume));
   }
 
   /** Ends the watch. May be called by any thread. */
@@ -495,18 +498,18 @@ public final class KeyWatch {
    * Distinguishes a watch that cannot reach a group from one that has no changes. May be called by
    * any thread.
    *
-   * @param then receives, after {@code nanos}, whether all changes from before this call have been
-   *     delivered
+   * @param callback receives, after {@code nanos}, whether all changes from before this call have
+   *     been delivered
    */
-  public void checkProgress(long nanos, Consumer<Boolean> then) {
+  public void checkProgress(long nanos, Consumer<Boolean> callback) {
     loop.execute(() -> {
-      EpochRound<MvccAnswer> asked = watches.askAllGroups();
+      EpochRound<MvccAnswer> query = watches.queryPositions();
       loop.after(
           nanos,
           () -> {
-            boolean answered = asked.result().state() == Future.State.SUCCESS;
-            asked.stop();
-            then.accept(answered && !closed && hasReached(asked.result().resultNow()));
+            boolean answered = query.result().state() == Future.State.SUCCESS;
+            query.stop();
+            callback.accept(answered && !closed && hasReached(query.result().resultNow()));
           });
     });
   }
@@ -528,14 +531,14 @@ public final class KeyWatch {
   private void end() {
     closed = true;
     watches.unregister(this);
-    closeParts();
-    if (round != null) {
-      round.stop();
+    closeGroupWatches();
+    if (positionQuery != null) {
+      positionQuery.stop();
     }
   }
 
-  private void closeParts() {
-    parts.values().forEach(GroupWatch::close);
-    parts.clear();
+  private void closeGroupWatches() {
+    groupWatches.values().forEach(GroupWatch::close);
+    groupWatches.clear();
   }
 }

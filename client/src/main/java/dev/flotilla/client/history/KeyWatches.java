@@ -30,14 +30,14 @@ import java.util.concurrent.CompletableFuture;
  */
 public final class KeyWatches implements AutoCloseable {
   /** How long a position query waits for a group that has never had a slot. */
-  private static final long NEW_GROUP_NANOS = 250_000_000L;
+  private static final long NEW_GROUP_TIMEOUT_NANOS = 250_000_000L;
 
   final TaskLoop loop;
   private final Feeds feeds;
   private final MvccService service;
   private final LiveLayout layouts;
   private final CallOptions options;
-  private final RouterEnvironment.Cancellable following;
+  private final RouterEnvironment.Cancellable layoutSubscription;
 
   // Confined to the event loop.
   private final Set<KeyWatch> open = new LinkedHashSet<>();
@@ -57,7 +57,7 @@ public final class KeyWatches implements AutoCloseable {
     this.feeds = feeds;
     this.loop = loop;
     this.options = options;
-    this.following = layouts.onChange(layout -> loop.execute(() -> onLayout(layout)));
+    this.layoutSubscription = layouts.onChange(layout -> loop.execute(() -> onLayout(layout)));
   }
 
   /**
@@ -76,9 +76,9 @@ public final class KeyWatches implements AutoCloseable {
       Optional<WatchPosition> from,
       EventFilter filter,
       KeyWatch.Listener listener) {
-    Feeds own =
+    Feeds watchFeeds =
         filter.equals(EventFilter.NONE) ? feeds : new DirectFeeds(service, loop, options, filter);
-    return new KeyWatch(this, own, range, from, listener);
+    return new KeyWatch(this, watchFeeds, range, from, listener);
   }
 
   /**
@@ -86,32 +86,33 @@ public final class KeyWatches implements AutoCloseable {
    * consistent with one slot table, because a watch that began before a migration in the source
    * group and after it in the destination would skip changes.
    *
-   * @param patient whether to retry a group that does not respond, instead of ending the round
+   * @param retryFailures whether to retry a group that does not respond, instead of ending the
+   *     round
    */
-  public EpochRound<MvccAnswer> askAllGroups(CallOptions call, boolean patient) {
+  public EpochRound<MvccAnswer> queryPositions(CallOptions call, boolean retryFailures) {
     return EpochRound.start(
         layouts::layout,
         loop.environment().timer(),
-        new EpochRound.Question<>() {
+        new EpochRound.GroupQuery<>() {
           @Override
           public List<Integer> groups(Layout layout) {
             return layout.kvGroups();
           }
 
           @Override
-          public CompletableFuture<MvccAnswer> ask(int group) {
+          public CompletableFuture<MvccAnswer> send(int group) {
             CompletableFuture<MvccAnswer> state = readState(group, call);
-            return neverHadSlots(group) ? orItsStart(group, state) : state;
+            return neverHadSlots(group) ? orLogStart(group, state) : state;
           }
 
           @Override
-          public boolean counts(MvccAnswer answer, long epoch) {
+          public boolean isValidAt(MvccAnswer answer, long epoch) {
             return epochOf(answer) == epoch;
           }
 
           @Override
           public boolean isFailure(MvccAnswer answer) {
-            return !patient && answer instanceof KvAnswer.Failed;
+            return !retryFailures && answer instanceof KvAnswer.Failed;
           }
         });
   }
@@ -126,18 +127,18 @@ public final class KeyWatches implements AutoCloseable {
    * not delay watches. Such a group has had no changes. A real response is preferred, because the
    * group's history may begin later.
    */
-  private CompletableFuture<MvccAnswer> orItsStart(int group, CompletableFuture<MvccAnswer> state) {
+  private CompletableFuture<MvccAnswer> orLogStart(int group, CompletableFuture<MvccAnswer> state) {
     MvccAnswer start =
         new MvccAnswer.Read(
             group, 0, 0, QueryResult.newBuilder().setStatus(Status.STATUS_OK).build());
     CompletableFuture<MvccAnswer> first =
         state.thenApply(answer -> answer instanceof KvAnswer.Failed ? start : answer);
-    loop.environment().timer().after(NEW_GROUP_NANOS, () -> first.complete(start));
+    loop.environment().timer().after(NEW_GROUP_TIMEOUT_NANOS, () -> first.complete(start));
     return first;
   }
 
-  EpochRound<MvccAnswer> askAllGroups() {
-    return askAllGroups(options, true);
+  EpochRound<MvccAnswer> queryPositions() {
+    return queryPositions(options, true);
   }
 
   /**
@@ -203,7 +204,7 @@ public final class KeyWatches implements AutoCloseable {
   /** Ends all watches. */
   @Override
   public void close() {
-    following.cancel();
+    layoutSubscription.cancel();
     loop.execute(() -> {
       closed = true;
       List.copyOf(open).forEach(KeyWatch::fail);

@@ -28,10 +28,10 @@ public final class Contender {
 
   /** What to do next. */
   public sealed interface Step {
-    /** Execute the transaction, then call {@link #wrote}. */
+    /** Execute the transaction, then call {@link #onWriteResult}. */
     record Write(TxnRequest txn) implements Step {}
 
-    /** Read linearizably, then call {@link #read}. */
+    /** Read linearizably, then call {@link #onReadResult}. */
     record Read(Query query) implements Step {}
 
     /** Call {@link #recheck} when the key may have been deleted at this revision or later. */
@@ -147,9 +147,9 @@ public final class Contender {
                 && kv.getLease() == lease);
   }
 
-  public void wrote(CommandResult result) {
+  public void onWriteResult(CommandResult result) {
     switch (phase) {
-      case JOIN -> joined(result);
+      case JOIN -> onJoinResult(result);
       case DELETE_PLAIN_KEY -> phase = Phase.JOIN;
       case REWRITE -> {
         if (result.getTxn().getSucceeded()) {
@@ -162,7 +162,7 @@ public final class Contender {
     }
   }
 
-  private void joined(CommandResult result) {
+  private void onJoinResult(CommandResult result) {
     if (result.getTxn().getSucceeded()) {
       createRevision = result.getRevision();
       writtenAt = createRevision;
@@ -170,16 +170,16 @@ public final class Contender {
       recheck();
       return;
     }
-    KeyValue present = result.getTxn().getResponses(0).getResponseRange().getKvs(0);
-    if (present.getLease() != lease) {
+    KeyValue existing = result.getTxn().getResponses(0).getResponseRange().getKvs(0);
+    if (existing.getLease() != lease) {
       // Other contenders ignore this key, because it lacks the lease. If it were reused, its old
       // create revision would put it ahead of the holder.
-      plainKeyRevision = present.getModRevision();
+      plainKeyRevision = existing.getModRevision();
       phase = Phase.DELETE_PLAIN_KEY;
       return;
     }
-    createRevision = present.getCreateRevision();
-    mustRewrite = !present.getValue().equals(value) || !wasGranted.test(createRevision);
+    createRevision = existing.getCreateRevision();
+    mustRewrite = !existing.getValue().equals(value) || !wasGranted.test(createRevision);
     recheck();
   }
 
@@ -191,7 +191,7 @@ public final class Contender {
     predecessor = null;
   }
 
-  public void read(QueryResult result) {
+  public void onReadResult(QueryResult result) {
     if (phase == Phase.CONFIRM) {
       decide(hasOwnKey(result));
       return;
@@ -221,8 +221,8 @@ public final class Contender {
     }
   }
 
-  private void decide(boolean hasPlace) {
-    if (!hasPlace) {
+  private void decide(boolean isQueued) {
+    if (!isQueued) {
       writtenAt = 0;
       phase = Phase.JOIN; // fails if the lease has ended
     } else if (mustRewrite) {

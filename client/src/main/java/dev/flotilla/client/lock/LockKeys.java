@@ -20,15 +20,15 @@ public final class LockKeys {
   private LockKeys() {}
 
   public static ByteString prefix(ByteString name) {
-    return below(name, "");
+    return childKey(name, "");
   }
 
   public static ByteString key(ByteString name, long lease) {
-    return below(name, Long.toString(lease, 16));
+    return childKey(name, Long.toString(lease, 16));
   }
 
-  private static ByteString below(ByteString name, String rest) {
-    return name.concat(ByteString.copyFromUtf8("/" + rest));
+  private static ByteString childKey(ByteString name, String suffix) {
+    return name.concat(ByteString.copyFromUtf8("/" + suffix));
   }
 
   /**
@@ -39,7 +39,7 @@ public final class LockKeys {
     long lease = kv.getLease();
     return lease != 0
         && (kv.getKey().equals(key(name, lease))
-            || kv.getKey().equals(below(name, Long.toString(lease))));
+            || kv.getKey().equals(childKey(name, Long.toString(lease))));
   }
 
   /** Returns the name of the lock that a key contends for, or empty for any other key. */
@@ -59,8 +59,8 @@ public final class LockKeys {
    */
   public static RangeRequest.Builder candidates(ByteString name) {
     return RangeRequest.newBuilder()
-        .setKey(below(name, "-"))
-        .setRangeEnd(below(name, "g"))
+        .setKey(childKey(name, "-"))
+        .setRangeEnd(childKey(name, "g"))
         .setKeysOnly(true);
   }
 

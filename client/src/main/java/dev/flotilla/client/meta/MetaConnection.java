@@ -27,16 +27,17 @@ public final class MetaConnection implements AutoCloseable {
   /**
    * Connects and starts following the layout.
    *
-   * @param first the layout from the cluster's configuration file, which must include the metadata
-   *     group
+   * @param initial the layout from the cluster's configuration file, which must include the
+   *     metadata group
    */
-  public MetaConnection(Layout first, Network network) {
-    connections = new GrpcConnections(Map.of(), NodeClient.Options.of(first.clusterId()), network);
+  public MetaConnection(Layout initial, Network network) {
+    connections =
+        new GrpcConnections(Map.of(), NodeClient.Options.of(initial.clusterId()), network);
     RouterEnvironment environment =
         new RouterEnvironment(System::nanoTime, timer, new SecureRandom());
     router =
-        new Router(first, connections, environment, RouterOptions.defaults(), RouterEvents.NONE);
-    store = MetaStore.of(first.groups(), router, environment).orElseThrow();
+        new Router(initial, connections, environment, RouterOptions.defaults(), RouterEvents.NONE);
+    store = MetaStore.of(initial.groups(), router, environment).orElseThrow();
     follower = MetaLayout.follow(router, environment).orElseThrow();
   }
 

@@ -9,19 +9,19 @@ import dev.flotilla.client.routing.request.KvAnswer;
 public final class MetaException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
-  private final boolean unknown;
+  private final boolean outcomeUnknown;
 
   MetaException(KvAnswer.Failed failed) {
     this(failed.outcome().isUnknown(), failed.message());
   }
 
-  public MetaException(boolean unknown, String message) {
+  public MetaException(boolean outcomeUnknown, String message) {
     super("meta: " + message);
-    this.unknown = unknown;
+    this.outcomeUnknown = outcomeUnknown;
   }
 
   /** Returns whether the transaction may have been applied, or may still be. */
-  public boolean isUnknown() {
-    return unknown;
+  public boolean isOutcomeUnknown() {
+    return outcomeUnknown;
   }
 }

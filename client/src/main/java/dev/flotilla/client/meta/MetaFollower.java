@@ -51,7 +51,7 @@ public final class MetaFollower implements AutoCloseable {
   private final int group;
   private final HistoryReader history;
   private final RouterEnvironment environment;
-  private final PeriodicTask following;
+  private final PeriodicTask followTask;
   private final ByteString start;
   private final ByteString end;
   private final Consumer<MetaCopy> onCopy;
@@ -80,7 +80,7 @@ public final class MetaFollower implements AutoCloseable {
     this.group = group;
     this.history = new HistoryReader(service, group, CallOptions.DEFAULT);
     this.environment = environment;
-    this.following = environment.task("meta-follower");
+    this.followTask = environment.task("meta-follower");
     this.start = KeyInterval.firstOf(prefix);
     this.end = KeyInterval.afterPrefix(prefix);
     this.onCopy = onCopy;
@@ -120,9 +120,9 @@ public final class MetaFollower implements AutoCloseable {
     backoff.reset();
     QueryResult result = answer.result();
     cursor = new Cursor(0, Math.max(cursor.index(), answer.index()), false);
-    Optional<RangeRequest> rest = pages.add(result.getRange());
-    if (rest.isPresent()) {
-      readAll(pages, rest.get());
+    Optional<RangeRequest> nextPage = pages.add(result.getRange());
+    if (nextPage.isPresent()) {
+      readAll(pages, nextPage.get());
       return;
     }
     entries = new TreeMap<>();
@@ -149,8 +149,8 @@ public final class MetaFollower implements AutoCloseable {
               }
               readHistory();
             }
-            case HistoryReader.Compacted gone -> {
-              cursor = gone.oldest().at(0); // reread all keys
+            case HistoryReader.Compacted compacted -> {
+              cursor = compacted.oldest().at(0); // reread all keys
               retry();
             }
             case HistoryReader.Unanswered unused -> {
@@ -178,18 +178,18 @@ public final class MetaFollower implements AutoCloseable {
     onCopy.accept(new MetaCopy(cursor.next() - 1, entries));
   }
 
-  private <A> void send(Supplier<CompletableFuture<A>> request, Consumer<A> then) {
+  private <A> void send(Supplier<CompletableFuture<A>> request, Consumer<A> onResponse) {
     if (closed) {
       return;
     }
     var unused =
-        following
+        followTask
             .start(() ->
                 request
                     .get()
                     .thenAccept(answer -> {
                       if (!closed) {
-                        then.accept(answer);
+                        onResponse.accept(answer);
                       }
                     }))
             .exceptionally(failure -> {
@@ -210,6 +210,6 @@ public final class MetaFollower implements AutoCloseable {
   @Override
   public void close() {
     closed = true;
-    following.close();
+    followTask.close();
   }
 }

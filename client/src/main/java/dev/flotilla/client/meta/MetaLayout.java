@@ -39,14 +39,14 @@ public final class MetaLayout {
   private MetaLayout() {}
 
   /** Returns a transaction that writes the initial layout, unless a layout is already stored. */
-  public static MetaTransaction begin(Layout layout) {
+  public static MetaTransaction bootstrap(Layout layout) {
     ClusterLayout all = layout.toProto();
-    MetaTransaction begin =
+    MetaTransaction txn =
         new MetaTransaction()
             .ifRevision(SLOTS, 0)
             .put(SLOTS, all.toBuilder().clearGroups().clearLevel().build().toByteString());
-    all.getGroupsList().forEach(group -> begin.put(GROUPS + group.getId(), group.toByteString()));
-    return begin;
+    all.getGroupsList().forEach(group -> txn.put(GROUPS + group.getId(), group.toByteString()));
+    return txn;
   }
 
   /**
@@ -55,7 +55,7 @@ public final class MetaLayout {
    * @return a future that fails with a {@link MetaException} on a concurrent update, or before the
    *     initial layout is stored; the caller should retry
    */
-  public static CompletableFuture<Void> change(MetaStore meta, int group, Members members) {
+  public static CompletableFuture<Void> updateMembers(MetaStore meta, int group, Members members) {
     String key = GROUPS + group;
     return meta.get(key)
         .thenCompose(found -> {
@@ -91,13 +91,13 @@ public final class MetaLayout {
   public static Optional<MetaFollower> follow(Router router, RouterEnvironment environment) {
     return MetaStore.of(router.groups(), router, environment)
         .map(meta -> {
-          MetaLevel level = new MetaLevel(() -> learnLevel(meta, router), environment.timer());
-          router.askForLevel(level);
-          return meta.follow(PREFIX, new Learner(router, level)::learn);
+          MetaLevel level = new MetaLevel(() -> fetchLevel(meta, router), environment.timer());
+          router.setLevelSource(level);
+          return meta.follow(PREFIX, new RouterUpdater(router, level)::update);
         });
   }
 
-  private static CompletableFuture<Boolean> learnLevel(MetaStore meta, Router router) {
+  private static CompletableFuture<Boolean> fetchLevel(MetaStore meta, Router router) {
     return meta.get(LEVEL)
         .thenApply(stored -> {
           stored.ifPresent(
@@ -107,7 +107,7 @@ public final class MetaLayout {
   }
 
   /** Passes copies of the layout's keys on to a router. */
-  private static final class Learner {
+  private static final class RouterUpdater {
     private final Router router;
     private final MetaLevel levels;
 
@@ -118,12 +118,12 @@ public final class MetaLayout {
 
     private long slotsRevision;
 
-    Learner(Router router, MetaLevel levels) {
+    RouterUpdater(Router router, MetaLevel levels) {
       this.router = router;
       this.levels = levels;
     }
 
-    void learn(MetaCopy copy) {
+    void update(MetaCopy copy) {
       MetaCopy.Entry table = copy.entries().get(SLOTS);
       if (table == null) {
         return; // the cluster is not initialised yet
@@ -150,7 +150,7 @@ public final class MetaLayout {
               Math.max(Levels.V0_1, level.getLevel()),
               level.getMovesAllowed()));
       groups.forEach(group -> router.learn(group.getId(), group.getMembers()));
-      levels.layoutLearned();
+      levels.markKnown();
     }
   }
 

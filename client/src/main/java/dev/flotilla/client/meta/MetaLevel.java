@@ -12,7 +12,7 @@ import java.util.function.Supplier;
  * callers share one read, so requests that need a higher level do not overload that group.
  */
 final class MetaLevel implements LevelSource {
-  private static final long LIMIT_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final Supplier<CompletableFuture<Boolean>> read;
   private final RouterEnvironment.Timer timer;
@@ -35,14 +35,14 @@ final class MetaLevel implements LevelSource {
    * Marks the level as known, once the router has a complete copy of the routing metadata. If that
    * has no level, the cluster is at release 0.1.
    */
-  void layoutLearned() {
+  void markKnown() {
     if (!known) {
       known = true;
-      current().complete(null);
+      currentRefresh().complete(null);
     }
   }
 
-  private synchronized CompletableFuture<Void> current() {
+  private synchronized CompletableFuture<Void> currentRefresh() {
     return refresh;
   }
 
@@ -60,13 +60,14 @@ final class MetaLevel implements LevelSource {
       }
       refresh = started;
     }
-    RouterEnvironment.Cancellable limit = timer.after(LIMIT_NANOS, () -> started.complete(null));
+    RouterEnvironment.Cancellable timeout =
+        timer.after(TIMEOUT_NANOS, () -> started.complete(null));
     var unused =
         read.get()
             .exceptionally(failure -> false)
             .thenAccept(isStored -> {
               if (isStored || known) {
-                limit.cancel();
+                timeout.cancel();
                 started.complete(null);
               }
             });

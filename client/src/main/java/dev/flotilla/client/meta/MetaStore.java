@@ -104,9 +104,9 @@ public final class MetaStore {
   private CompletableFuture<MetaCopy> getPages(RangePages pages, RangeRequest page) {
     return read(page)
         .thenCompose(result -> {
-          Optional<RangeRequest> rest = pages.add(result.getRange());
-          if (rest.isPresent()) {
-            return getPages(pages, rest.get());
+          Optional<RangeRequest> nextPage = pages.add(result.getRange());
+          if (nextPage.isPresent()) {
+            return getPages(pages, nextPage.get());
           }
           SortedMap<String, MetaCopy.Entry> entries = new TreeMap<>();
           for (KeyValue kv : pages.response().getKvsList()) {

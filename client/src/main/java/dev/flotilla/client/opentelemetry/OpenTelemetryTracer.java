@@ -52,7 +52,7 @@ public final class OpenTelemetryTracer implements RequestTracer {
       return Optional.empty();
     }
     return Optional.of(
-        new Started(
+        new StartedSpan(
             tracer
                 .spanBuilder(operation)
                 .setParent(context)
@@ -69,7 +69,7 @@ public final class OpenTelemetryTracer implements RequestTracer {
     return parent == null ? Context.current() : parent;
   }
 
-  private record Started(Span span) implements OpenSpan {
+  private record StartedSpan(Span span) implements OpenSpan {
     @Override
     public Map<String, String> headers() {
       Map<String, String> headers = new HashMap<>();

@@ -13,17 +13,17 @@ import org.jspecify.annotations.Nullable;
  * @param timeoutNanos the timeout, or 0 for the router's default, which is also the maximum
  * @param identity the caller's identity for deduplication, or null if only the router's internal
  *     retries need to be exactly-once
- * @param persistence the caller's retry policy, which applies in addition to the timeout
+ * @param retryPolicy the caller's retry policy, which applies in addition to the timeout
  */
 public record CallOptions(
-    long timeoutNanos, @Nullable CallerIdentity identity, Persistence persistence) {
+    long timeoutNanos, @Nullable CallerIdentity identity, RetryPolicy retryPolicy) {
   public static final CallOptions DEFAULT = new CallOptions(0, null);
 
   /** Total timeout of a multi-request call that specifies none. */
   private static final long MAX_CALL_NANOS = 10_000_000_000L;
 
   public CallOptions(long timeoutNanos, @Nullable CallerIdentity identity) {
-    this(timeoutNanos, identity, Persistence.UNTIL_DEADLINE);
+    this(timeoutNanos, identity, RetryPolicy.UNTIL_DEADLINE);
   }
 
   /**
@@ -32,16 +32,16 @@ public record CallOptions(
    *
    * @param elapsedNanos the time since the call began
    */
-  public CallOptions after(long elapsedNanos) {
+  public CallOptions remainingAfter(long elapsedNanos) {
     long callNanos = timeoutNanos == 0 ? MAX_CALL_NANOS : timeoutNanos;
-    return new CallOptions(Math.max(1, callNanos - elapsedNanos), identity, persistence);
+    return new CallOptions(Math.max(1, callNanos - elapsedNanos), identity, retryPolicy);
   }
 
   /** Returns the options for one of several requests that use consecutive sequence numbers. */
-  public CallOptions numbered(int offset) {
+  public CallOptions withSeqOffset(int offset) {
     return identity == null
         ? this
-        : new CallOptions(timeoutNanos, identity.withSeq(identity.seq() + offset), persistence);
+        : new CallOptions(timeoutNanos, identity.withSeq(identity.seq() + offset), retryPolicy);
   }
 
   /**
@@ -76,7 +76,7 @@ public record CallOptions(
     }
 
     /** Writes this identity into a command. */
-    public Command.Builder number(Command.Builder command) {
+    public Command.Builder writeTo(Command.Builder command) {
       return command
           .setClientIdHigh(clientHigh)
           .setClientIdLow(clientLow)

@@ -16,11 +16,13 @@ public final class SpanAttributes {
    * @param nanos the time spent in each phase of the operation, or an empty map if it is unknown
    * @param restarts the number of retries
    */
-  public static Map<String, Object> of(String operation, Map<TimePart, Long> nanos, int restarts) {
+  public static Map<String, Object> of(
+      String operation, Map<LatencyPhase, Long> nanos, int restarts) {
     Map<String, Object> attributes = new TreeMap<>();
     attributes.put("db.system.name", "flotilla");
     attributes.put("db.operation.name", operation);
-    nanos.forEach((part, spent) -> attributes.put("flotilla." + part.text() + "_ms", spent / 1e6));
+    nanos.forEach(
+        (phase, spent) -> attributes.put("flotilla." + phase.text() + "_ms", spent / 1e6));
     if (restarts > 0) {
       attributes.put("flotilla.restarts", (long) restarts);
     }

@@ -66,9 +66,10 @@ public final class FlotillaLockProvider implements ExtensibleLockProvider {
    *     acquired anyway, it expires.
    */
   @Override
-  public Optional<SimpleLock> lock(LockConfiguration wanted) {
-    Request.Put put = Request.put(prefix + wanted.getName(), "").ttl(wanted.getLockAtMostFor());
-    return execute(put.ifAbsent()).map(written -> new Held(wanted, written.revision()));
+  public Optional<SimpleLock> lock(LockConfiguration configuration) {
+    Request.Put put =
+        Request.put(prefix + configuration.getName(), "").ttl(configuration.getLockAtMostFor());
+    return execute(put.ifAbsent()).map(written -> new HeldLock(configuration, written.revision()));
   }
 
   /**
@@ -85,11 +86,11 @@ public final class FlotillaLockProvider implements ExtensibleLockProvider {
     }
   }
 
-  private final class Held extends AbstractSimpleLock {
+  private final class HeldLock extends AbstractSimpleLock {
     private final String key;
     private final long revision;
 
-    Held(LockConfiguration configuration, long revision) {
+    HeldLock(LockConfiguration configuration, long revision) {
       super(configuration);
       this.key = prefix + configuration.getName();
       this.revision = revision;
@@ -106,9 +107,9 @@ public final class FlotillaLockProvider implements ExtensibleLockProvider {
     }
 
     @Override
-    protected Optional<SimpleLock> doExtend(LockConfiguration longer) {
-      return execute(Request.touch(key, longer.getLockAtMostFor()).ifRevision(revision))
-          .map(ignored -> new Held(longer, revision));
+    protected Optional<SimpleLock> doExtend(LockConfiguration extended) {
+      return execute(Request.touch(key, extended.getLockAtMostFor()).ifRevision(revision))
+          .map(ignored -> new HeldLock(extended, revision));
     }
   }
 }

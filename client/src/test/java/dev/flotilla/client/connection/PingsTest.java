@@ -19,10 +19,10 @@ class PingsTest {
       assertThat(now - start).isLessThanOrEqualTo(5_000 * MILLIS);
     }
     long waited = (now - start) / MILLIS;
-    pings.sent(now);
+    pings.onSent(now);
     now += tookMillis * MILLIS;
     assertThat(pings.isDue(now)).isFalse();
-    pings.answered(now);
+    pings.onReply(now);
     return waited;
   }
 
@@ -31,7 +31,7 @@ class PingsTest {
     ping(1);
 
     assertThat(pings.roundTripNanos()).isEqualTo(MILLIS);
-    assertThat(pings.isUnsettled()).isFalse();
+    assertThat(pings.isWarmingUp()).isFalse();
     assertThat(ping(1)).isEqualTo(5_000);
   }
 
@@ -40,7 +40,7 @@ class PingsTest {
     for (int millis : new int[] {300, 80, 20}) {
       assertThat(ping(millis)).isZero();
       assertThat(pings.roundTripNanos()).isZero();
-      assertThat(pings.isUnsettled()).isTrue();
+      assertThat(pings.isWarmingUp()).isTrue();
     }
     ping(1);
 
@@ -55,7 +55,7 @@ class PingsTest {
     }
     assertThat(pings.roundTripNanos()).isEqualTo(MILLIS);
 
-    pings.lost();
+    pings.onReconnect();
     ping(40);
 
     assertThat(pings.roundTripNanos()).isEqualTo(40 * MILLIS);
@@ -64,7 +64,7 @@ class PingsTest {
   @Test
   void aQuickAnswerOnTheLastStreamDoesNotMakeTheNextOneNear() {
     ping(1);
-    pings.lost();
+    pings.onReconnect();
     for (int i = 0; i < 20; i++) {
       ping(150);
     }
@@ -81,11 +81,11 @@ class PingsTest {
 
   @Test
   void aNodeOfAnEarlierReleaseIsAskedOnceOnEachStream() {
-    pings.sent(0);
+    pings.onSent(0);
     assertThat(pings.isDue(60_000 * MILLIS)).isFalse();
 
-    pings.lost();
-    pings.answered(60_000 * MILLIS);
+    pings.onReconnect();
+    pings.onReply(60_000 * MILLIS);
     assertThat(pings.isDue(60_000 * MILLIS)).isTrue();
     assertThat(pings.roundTripNanos()).isZero();
   }

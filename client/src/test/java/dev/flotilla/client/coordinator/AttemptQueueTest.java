@@ -18,7 +18,7 @@ class AttemptQueueTest {
   private final AttemptQueue queue = new AttemptQueue(time);
 
   /** Each letter is a key. */
-  private AttemptQueue.Turn enter(long age, String locks, String shares, long patienceNanos) {
+  private AttemptQueue.Ticket enter(long age, String locks, String shares, long patienceNanos) {
     return queue.enter(age, keys(locks), keys(shares), patienceNanos);
   }
 
@@ -28,69 +28,69 @@ class AttemptQueueTest {
 
   @Test
   void nobodyOvertakesAnOlderOneThatWantsTheKey() {
-    AttemptQueue.Turn first = enter(1, "", "a", PATIENT);
-    AttemptQueue.Turn locker = enter(2, "aab", "", PATIENT);
-    AttemptQueue.Turn sharer = enter(3, "", "a", PATIENT);
-    AttemptQueue.Turn other = enter(4, "b", "", PATIENT);
-    assertThat(List.of(locker, sharer, other)).noneMatch(turn -> turn.begun().isDone());
+    AttemptQueue.Ticket first = enter(1, "", "a", PATIENT);
+    AttemptQueue.Ticket locker = enter(2, "aab", "", PATIENT);
+    AttemptQueue.Ticket sharer = enter(3, "", "a", PATIENT);
+    AttemptQueue.Ticket other = enter(4, "b", "", PATIENT);
+    assertThat(List.of(locker, sharer, other)).noneMatch(turn -> turn.whenGranted().isDone());
 
-    first.leaveSharedKeys();
-    assertThat(locker.begun()).isCompletedWithValue(true);
-    assertThat(List.of(sharer, other)).noneMatch(turn -> turn.begun().isDone());
+    first.releaseSharedKeys();
+    assertThat(locker.whenGranted()).isCompletedWithValue(true);
+    assertThat(List.of(sharer, other)).noneMatch(turn -> turn.whenGranted().isDone());
     locker.end();
-    assertThat(List.of(sharer, other)).allMatch(turn -> turn.begun().getNow(false));
+    assertThat(List.of(sharer, other)).allMatch(turn -> turn.whenGranted().getNow(false));
   }
 
   @Test
   void anOldTransactionsNextAttemptGoesBeforeYoungerOnes() {
-    AttemptQueue.Turn holder = enter(5, "a", "", PATIENT);
-    AttemptQueue.Turn young = enter(6, "a", "", PATIENT);
-    AttemptQueue.Turn old = enter(1, "a", "", PATIENT);
+    AttemptQueue.Ticket holder = enter(5, "a", "", PATIENT);
+    AttemptQueue.Ticket young = enter(6, "a", "", PATIENT);
+    AttemptQueue.Ticket old = enter(1, "a", "", PATIENT);
     holder.end();
 
-    assertThat(old.begun()).isCompletedWithValue(true);
-    assertThat(young.begun()).isNotDone();
+    assertThat(old.whenGranted()).isCompletedWithValue(true);
+    assertThat(young.whenGranted()).isNotDone();
   }
 
   @Test
   void oneThatRunsOutOfTimeMakesRoom() {
-    AttemptQueue.Turn holder = enter(1, "a", "", PATIENT);
-    AttemptQueue.Turn hasty = enter(2, "ab", "", 1_000);
-    AttemptQueue.Turn behind = enter(3, "b", "", PATIENT);
+    AttemptQueue.Ticket holder = enter(1, "a", "", PATIENT);
+    AttemptQueue.Ticket hasty = enter(2, "ab", "", 1_000);
+    AttemptQueue.Ticket behind = enter(3, "b", "", PATIENT);
     time.pass(Duration.ofMillis(1));
 
-    assertThat(hasty.begun()).isCompletedWithValue(false);
-    assertThat(behind.begun()).isCompletedWithValue(true);
+    assertThat(hasty.whenGranted()).isCompletedWithValue(false);
+    assertThat(behind.whenGranted()).isCompletedWithValue(true);
     holder.end();
     behind.end();
-    assertThat(queue.keys()).isZero();
+    assertThat(queue.keyCount()).isZero();
     assertThat(time.pending()).isZero();
   }
 
   @Test
   void aStuckAttemptLosesItsTurnAndItsLateEndFreesNothing() {
-    AttemptQueue.Turn stuck = enter(1, "a", "b", PATIENT);
-    AttemptQueue.Turn next = enter(2, "ab", "", PATIENT);
-    AttemptQueue.Turn last = enter(3, "a", "", PATIENT);
-    time.pass(Duration.ofNanos(AttemptQueue.MAX_TURN_NANOS));
-    stuck.leaveSharedKeys();
+    AttemptQueue.Ticket stuck = enter(1, "a", "b", PATIENT);
+    AttemptQueue.Ticket next = enter(2, "ab", "", PATIENT);
+    AttemptQueue.Ticket last = enter(3, "a", "", PATIENT);
+    time.pass(Duration.ofNanos(AttemptQueue.MAX_HOLD_NANOS));
+    stuck.releaseSharedKeys();
     stuck.end();
 
-    assertThat(next.begun()).isCompletedWithValue(true);
-    assertThat(last.begun()).isNotDone();
+    assertThat(next.whenGranted()).isCompletedWithValue(true);
+    assertThat(last.whenGranted()).isNotDone();
   }
 
   @Test
   void aLongQueueOfAttemptsThatEndAtOnceNeedsNoDeepStack() {
-    AttemptQueue.Turn holder = enter(0, "a", "", PATIENT);
+    AttemptQueue.Ticket holder = enter(0, "a", "", PATIENT);
     List<CompletableFuture<Void>> ended =
         LongStream.rangeClosed(1, 16_000)
             .mapToObj(age -> enter(age, "a", "", PATIENT))
-            .map(turn -> turn.begun().thenRun(turn::end))
+            .map(turn -> turn.whenGranted().thenRun(turn::end))
             .toList();
     holder.end();
 
     assertThat(ended).allMatch(one -> one.state() == Future.State.SUCCESS);
-    assertThat(queue.keys()).isZero();
+    assertThat(queue.keyCount()).isZero();
   }
 }

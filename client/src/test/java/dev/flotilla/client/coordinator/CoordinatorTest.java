@@ -77,9 +77,9 @@ class CoordinatorTest extends TxnScene {
 
   @Test
   void theLimitsThemselvesAreAllowed() {
-    assertThat(new KvRequest.Txn(Collections.nCopies(1_000, add(X))).refusal()).isNull();
-    assertThat(new KvRequest.Txn(Collections.nCopies(16_384, add(X)), 1, true).refusal()).isNull();
-    assertThat(new KvRequest.Txn(List.of(put("k", TxnLimits.MAX_BYTES - 1))).refusal()).isNull();
+    assertThat(new KvRequest.Txn(Collections.nCopies(1_000, add(X))).validate()).isNull();
+    assertThat(new KvRequest.Txn(Collections.nCopies(16_384, add(X)), 1, true).validate()).isNull();
+    assertThat(new KvRequest.Txn(List.of(put("k", TxnLimits.MAX_BYTES - 1))).validate()).isNull();
     assertThat(numbers(txn())).isEmpty();
   }
 
@@ -169,7 +169,7 @@ class CoordinatorTest extends TxnScene {
 
   @Test
   void theBytesOfWaitingTransactionsAreLimited() {
-    Command large = put(X, TxnLimits.EARLIER_MAX_BYTES - 1_000);
+    Command large = put(X, TxnLimits.LEGACY_MAX_BYTES - 1_000);
     List<CompletableFuture<KvAnswer>> answers =
         Stream.generate(() -> txn(large, add(Y))).limit(65).toList();
 

@@ -37,7 +37,7 @@ class OrderedTxnTest extends TxnScene {
     commit.answer(status(Status.STATUS_CLAIMED));
 
     assertThat(commit.command().getCommit().getClaim()).isEqualTo(CLAIM);
-    assertThat(answer).isCompletedWithValue(new KvAnswer.Claimed(1, 1));
+    assertThat(answer).isCompletedWithValue(new KvAnswer.KeyReserved(1, 1));
     assertThat(take("resolve", 2).command().getResolve().getLocksList())
         .containsExactly(lock(Y, 0));
   }
@@ -51,7 +51,7 @@ class OrderedTxnTest extends TxnScene {
     prepare.answer(status(Status.STATUS_CLAIMED));
 
     assertThat(prepare.command().getPrepare().getClaim()).isEqualTo(CLAIM);
-    assertThat(answer).isCompletedWithValue(new KvAnswer.Claimed(2, 1));
+    assertThat(answer).isCompletedWithValue(new KvAnswer.KeyReserved(2, 1));
     assertThat(sent()).containsExactly("resolve 2", "resolve 3");
   }
 

@@ -157,7 +157,8 @@ class SnapshotCallTest extends TxnScene {
     round(stamp(1), stamp(1));
 
     assertThat(opFailed(answer).op()).isOne();
-    assertThat(txn.needsMoreRoom(answer.join())).isTrue();
-    assertThat(txn.withMaxValueBytes(TxnLimits.MAX_BYTES).needsMoreRoom(answer.join())).isFalse();
+    assertThat(txn.needsHigherLimit(answer.join())).isTrue();
+    assertThat(txn.withMaxValueBytes(TxnLimits.MAX_BYTES).needsHigherLimit(answer.join()))
+        .isFalse();
   }
 }

@@ -82,7 +82,7 @@ abstract class TxnScene {
     String name() {
       return command.getOpCase() == Command.OpCase.OP_NOT_SET
           ? "query"
-          : CommandOperation.of(command).text();
+          : CommandOperation.of(command).label();
     }
 
     void answer(MessageLite.Builder result) {

@@ -29,7 +29,7 @@ class BalancerSourceTest {
     try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
         HttpClient http = HttpClient.newHttpClient()) {
       URI url = URI.create("https://127.0.0.1:" + silent.getLocalPort());
-      assertThatThrownBy(() -> new BalancerSource(url, http).ask(Duration.ofMillis(200)).join())
+      assertThatThrownBy(() -> new BalancerSource(url, http).fetch(Duration.ofMillis(200)).join())
           .hasRootCauseMessage(DiscoveryException.NO_ANSWER);
     }
   }
@@ -54,7 +54,7 @@ class BalancerSourceTest {
       String url = "http://127.0.0.1:" + server.getAddress().getPort();
       assertThat(List.of("/shop", "/shop/", "/", "/index.html"))
           .map(path -> new BalancerSource(URI.create(url + path), http))
-          .map(source -> source.ask(Duration.ofSeconds(30)).join().getClusterId())
+          .map(source -> source.fetch(Duration.ofSeconds(30)).join().getClusterId())
           .containsExactly("at /shop", "at /shop", "at ", "at ");
     } finally {
       server.stop(0);
@@ -74,7 +74,7 @@ class BalancerSourceTest {
     server.start();
     try (HttpClient http = HttpClient.newHttpClient()) {
       URI url = URI.create("http://127.0.0.1:" + server.getAddress().getPort());
-      assertThatThrownBy(() -> new BalancerSource(url, http).ask(Duration.ofSeconds(30)).join())
+      assertThatThrownBy(() -> new BalancerSource(url, http).fetch(Duration.ofSeconds(30)).join())
           .hasRootCauseMessage(message);
     } finally {
       server.stop(0);

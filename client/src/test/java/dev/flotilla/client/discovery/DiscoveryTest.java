@@ -60,7 +60,7 @@ class DiscoveryTest {
     Deque<Object> left = new ArrayDeque<>(Arrays.asList(answers));
     return new LayoutSource() {
       @Override
-      public CompletableFuture<ClusterLayout> ask(Duration timeout) {
+      public CompletableFuture<ClusterLayout> fetch(Duration timeout) {
         asked++;
         Object answer = left.size() > 1 ? left.remove() : left.getFirst();
         return answer instanceof ClusterLayout layout
@@ -105,7 +105,7 @@ class DiscoveryTest {
     LayoutSource slowLater =
         timeout -> {
           if (nowNanos == 0) {
-            return refusing.ask(timeout);
+            return refusing.fetch(timeout);
           }
           nowNanos += timeout.toNanos();
           return CompletableFuture.failedFuture(new DiscoveryException("half a handshake"));
@@ -150,6 +150,6 @@ class DiscoveryTest {
 
     assertThat(found).isCompleted();
     assertThat(timeouts).hasSizeGreaterThan(2).containsOnly(Duration.ofSeconds(1));
-    assertThat(Discovery.askOnce(alone, "c1", environment, 280_000_000)).isCompleted();
+    assertThat(Discovery.findOnce(alone, "c1", environment, 280_000_000)).isCompleted();
   }
 }

@@ -50,7 +50,7 @@ final class CallFormatTest {
     List<Command> writes = new ArrayList<>();
     for (FieldDescriptor op : Command.getDescriptor().getOneofs().getFirst().getFields()) {
       Command.Builder empty = Command.newBuilder();
-      if (CommandOperation.of(empty.setField(op, empty.getField(op)).build()).isOnKey()) {
+      if (CommandOperation.of(empty.setField(op, empty.getField(op)).build()).isSingleKey()) {
         writes.add((Command) fill(Command.newBuilder(), op, Set.of()).build());
         writes.add((Command) fill(Command.newBuilder(), op, OF_LEVEL_5).build());
       }
@@ -94,11 +94,11 @@ final class CallFormatTest {
   }
 
   private static Call sent(Command command) {
-    return CallFormat.call(new KvRequest.Write(command)).build();
+    return CallFormat.encode(new KvRequest.Write(command)).build();
   }
 
   private static Command received(Call call) {
-    return ((KvRequest.Write) CallFormat.request(call)).message();
+    return ((KvRequest.Write) CallFormat.decode(call)).message();
   }
 
   @ParameterizedTest
@@ -135,13 +135,13 @@ final class CallFormatTest {
   @MethodSource("writes")
   void anOperationOfATransactionArrivesWholeOrIsNamed(Command write) {
     KvRequest.Txn txn = new KvRequest.Txn(List.of(write));
-    assertThat(CallFormat.request(CallFormat.call(txn).build())).isEqualTo(txn);
+    assertThat(CallFormat.decode(CallFormat.encode(txn).build())).isEqualTo(txn);
 
     Command tick = Command.newBuilder().setTick(Tick.getDefaultInstance()).build();
     for (Command wrong : List.of((Command) withUnknownFields(write), tick)) {
-      Call call = CallFormat.call(new KvRequest.Txn(List.of(write, wrong))).build();
+      Call call = CallFormat.encode(new KvRequest.Txn(List.of(write, wrong))).build();
       assertThatIllegalArgumentException()
-          .isThrownBy(() -> CallFormat.request(call))
+          .isThrownBy(() -> CallFormat.decode(call))
           .withMessageStartingWith("operation 1: ");
     }
   }
@@ -150,9 +150,9 @@ final class CallFormatTest {
   void anUnknownFieldOfAnEditIsRefusedToo() {
     Command.Builder put = Command.newBuilder();
     put.getPutBuilder().addEditsBuilder().addSplicesBuilder().setUnknownFields(UNKNOWN);
-    Call call = CallFormat.call(new KvRequest.Txn(List.of(put.build()))).build();
+    Call call = CallFormat.encode(new KvRequest.Txn(List.of(put.build()))).build();
 
-    assertThatIllegalArgumentException().isThrownBy(() -> CallFormat.request(call));
+    assertThatIllegalArgumentException().isThrownBy(() -> CallFormat.decode(call));
   }
 
   @Test
@@ -160,7 +160,7 @@ final class CallFormatTest {
     KvAnswer locked =
         KvAnswer.Failed.unanswered(1, 1, KvAnswer.FailureCode.KEY_LOCKED, false, "locked");
 
-    assertThat(AnswerFormat.ofKeys(locked).getFailure().getCode()).isEqualTo("SLOT_MOVING");
+    assertThat(AnswerFormat.encodeKv(locked).getFailure().getCode()).isEqualTo("SLOT_MOVING");
   }
 
   @Test
@@ -168,8 +168,8 @@ final class CallFormatTest {
     KvRequest names = KvRequest.Scan.names(KeyInterval.ofPrefix(ByteString.copyFromUtf8("a")), 9);
     KvAnswer page = new KvAnswer.Keys(1, 1, List.of(), null, 1, false, 2);
 
-    assertThat(CallFormat.request(CallFormat.call(names).build())).isEqualTo(names);
-    assertThat(AnswerFormat.ofKeys(page).getKeys().getMessagesPerDelete()).isEqualTo(2);
+    assertThat(CallFormat.decode(CallFormat.encode(names).build())).isEqualTo(names);
+    assertThat(AnswerFormat.encodeKv(page).getKeys().getMessagesPerDelete()).isEqualTo(2);
   }
 
   @Test
@@ -177,7 +177,7 @@ final class CallFormatTest {
     KvAnswer.Key key = new KvAnswer.Key(ByteString.EMPTY, 1, 0, 0, null, ValueType.UNRECOGNIZED, 0);
     KvAnswer page = new KvAnswer.Keys(1, 1, List.of(key), null);
 
-    assertThat(AnswerFormat.ofKeys(page).getKeys().getKeys(0).getType())
+    assertThat(AnswerFormat.encodeKv(page).getKeys().getKeys(0).getType())
         .isEqualTo(ValueType.UNRECOGNIZED);
   }
 
@@ -215,7 +215,7 @@ final class CallFormatTest {
     Call call = TextFormat.parse(text, Call.class);
 
     assertThatIllegalArgumentException()
-        .isThrownBy(() -> CallFormat.request(call))
+        .isThrownBy(() -> CallFormat.decode(call))
         .withMessage("a time to live or a revision is out of range");
   }
 }

@@ -16,9 +16,9 @@ final class PendingCallTest {
   private final PendingCall call = new PendingCall(Call.getDefaultInstance(), true, null, 0);
 
   private KvAnswer afterDenial() {
-    call.attemptFailed(FailureCode.FORBIDDEN, AnswerFormat.ofKeys(DENIED).build());
+    call.attemptFailed(FailureCode.FORBIDDEN, AnswerFormat.encodeKv(DENIED).build());
     call.giveUp();
-    return AnswerFormat.toKeys(call.answer.join(), true);
+    return AnswerFormat.decodeKv(call.answer.join(), true);
   }
 
   @Test

@@ -40,7 +40,7 @@ public final class BackupRecords {
   public static final int MAX_TTL_MILLIS = 600_000;
 
   /** How long nodes retain unarchived log entries for a log archiver that is restarting. */
-  static final long SUCCESSOR_MILLIS = 600_000;
+  static final long ARCHIVER_RESTART_GRACE_MILLIS = 600_000;
 
   /** The number of targets beyond which a new target evicts one that expects no further backup. */
   static final int MAX_TARGETS = 16;
@@ -52,10 +52,10 @@ public final class BackupRecords {
   static final int MAX_WATCHED_TARGETS = 64;
 
   /** Backups within this time of a target's first backup do not count as a recurring schedule. */
-  private static final long ONE_OCCASION_MILLIS = 3_600_000;
+  private static final long MIN_SCHEDULE_SPAN_MILLIS = 3_600_000;
 
   private static final int MAX_ANCESTORS = 64;
-  private static final int MAX_TEXT = 1_024;
+  private static final int MAX_TEXT_LENGTH = 1_024;
   private static final int MAX_GROUPS = 4_096;
 
   /** Thrown if another writer holds the lease, or has held it since the caller acquired it. */
@@ -74,7 +74,7 @@ public final class BackupRecords {
    * @param aheadMillis how far that time is ahead of the nodes' wall clocks
    * @param level the feature level (the cluster-wide version that enables new formats)
    */
-  public record Moment(long millis, long aheadMillis, int level) {}
+  public record UpdateContext(long millis, long aheadMillis, int level) {}
 
   private BackupRecords() {}
 
@@ -106,7 +106,7 @@ public final class BackupRecords {
    * Applies {@link #childOf} to a serialized record. Returns empty if the parent has no readable
    * record.
    */
-  public static Optional<ByteString> ofChild(Optional<ByteString> parent) {
+  public static Optional<ByteString> serializedChildOf(Optional<ByteString> parent) {
     try {
       BackupRecord child = childOf(BackupRecord.parseFrom(parent.orElse(ByteString.EMPTY)));
       return child.getAncestorsCount() == 0 ? Optional.empty() : Optional.of(child.toByteString());
@@ -123,7 +123,7 @@ public final class BackupRecords {
    */
   public static BackupRecord update(
       BackupRecord record, UpdateRecordRequest request, long nowMillis, RandomGenerator random) {
-    return update(record, request, new Moment(nowMillis, 0, Levels.NEWEST), random);
+    return update(record, request, new UpdateContext(nowMillis, 0, Levels.NEWEST), random);
   }
 
   /**
@@ -131,23 +131,26 @@ public final class BackupRecords {
    * level may not be the newest.
    */
   public static BackupRecord update(
-      BackupRecord record, UpdateRecordRequest request, Moment moment, RandomGenerator random) {
-    long nowMillis = moment.millis();
+      BackupRecord record,
+      UpdateRecordRequest request,
+      UpdateContext context,
+      RandomGenerator random) {
+    long nowMillis = context.millis();
     validate(request);
     TargetRecord old =
         record.getTargetsOrDefault(request.getTarget(), TargetRecord.getDefaultInstance());
     Writer last = old.getWriter();
     boolean retires = request.getStep() == Step.STEP_RETIRE;
-    boolean own = !retires && last.getToken() == request.getToken();
-    if (request.getStep() == Step.STEP_RELEASE && !own) {
+    boolean holdsLease = !retires && last.getToken() == request.getToken();
+    if (request.getStep() == Step.STEP_RELEASE && !holdsLease) {
       return record;
     }
-    if (!own && request.getStep() == Step.STEP_RENEW) {
+    if (!holdsLease && request.getStep() == Step.STEP_RENEW) {
       throw new NotTheWriterException(
           "the lease for %s has passed to %s"
               .formatted(request.getTarget(), old.hasWriter() ? last.getName() : "nobody"));
     }
-    if (!own && last.getExpiresAtMillis() > nowMillis) {
+    if (!holdsLease && last.getExpiresAtMillis() > nowMillis) {
       throw new NotTheWriterException(
           "%s writes to %s; if it has stopped, its lease ends in %d s"
               .formatted(
@@ -169,21 +172,21 @@ public final class BackupRecords {
       old = old.toBuilder().clearProgress().build();
     }
     if (!old.hasWriter() && record.getTargetsCount() >= MAX_TARGETS) {
-      dispensable(record, nowMillis).ifPresent(next::removeTargets);
+      evictionCandidate(record, nowMillis).ifPresent(next::removeTargets);
     }
-    TargetRecord target = target(old, own, request, nowMillis);
+    TargetRecord target = updatedTarget(old, holdsLease, request, nowMillis);
     return next.putTargets(
             request.getTarget(),
-            moment.level() < Levels.V0_4 ? target : withHistory(target, old, moment))
+            context.level() < Levels.V0_4 ? target : withHistory(target, old, context))
         .build();
   }
 
-  private static TargetRecord target(
-      TargetRecord old, boolean own, UpdateRecordRequest request, long nowMillis) {
+  private static TargetRecord updatedTarget(
+      TargetRecord old, boolean holdsLease, UpdateRecordRequest request, long nowMillis) {
     ArchiveProgress known = old.getProgress();
     ArchiveProgress.Builder progress =
         (request.hasProgress() ? request.getProgress() : known).toBuilder();
-    if (!own && !request.hasProgress()) {
+    if (!holdsLease && !request.hasProgress()) {
       // The previous writer may have lost the log entries that it had spooled to its local disk.
       progress.clearArchived();
     }
@@ -195,7 +198,7 @@ public final class BackupRecords {
     if (progress.getBackupMillis() == 0) {
       progress.setBackupMillis(known.getBackupMillis());
     }
-    List<FailingTask> failing = Tasks.limited(progress.getFailingTasksList());
+    List<FailingTask> failing = Tasks.sanitize(progress.getFailingTasksList());
     progress.clearFailingTasks();
     if (request.getStep() == Step.STEP_RENEW) {
       progress.addAllFailingTasks(failing);
@@ -209,7 +212,8 @@ public final class BackupRecords {
                 .setToken(releases ? 0 : request.getToken())
                 .setExpiresAtMillis(nowMillis + ttlMillis))
         .setProgress(progress)
-        .setKeepLogMillis(ttlMillis + (progress.getContinuous() ? SUCCESSOR_MILLIS : 0))
+        .setKeepLogMillis(
+            ttlMillis + (progress.getContinuous() ? ARCHIVER_RESTART_GRACE_MILLIS : 0))
         .build();
   }
 
@@ -218,27 +222,31 @@ public final class BackupRecords {
    * convert the backup timestamps to wall-clock time. A timestamp of 1 means that there is no
    * backup.
    */
-  private static TargetRecord withHistory(TargetRecord target, TargetRecord old, Moment moment) {
+  private static TargetRecord withHistory(
+      TargetRecord target, TargetRecord old, UpdateContext context) {
     long last = old.getProgress().getBackupMillis();
-    long label = target.getProgress().getBackupMillis();
+    long backupMillis = target.getProgress().getBackupMillis();
     long first =
-        LongStream.of(old.getFirstBackupMillis(), last, label)
+        LongStream.of(old.getFirstBackupMillis(), last, backupMillis)
             .filter(millis -> millis > 1)
             .findFirst()
             .orElse(0);
-    boolean repeats = label > last && last > 1 && label - first >= ONE_OCCASION_MILLIS;
+    boolean isRecurring =
+        backupMillis > last && last > 1 && backupMillis - first >= MIN_SCHEDULE_SPAN_MILLIS;
     boolean samePoint =
         target.getProgress().getRestorableMillis() == old.getProgress().getRestorableMillis();
     return target.toBuilder()
         .setFirstBackupMillis(first)
-        .setBackupIntervalMillis(repeats ? label - last : old.getBackupIntervalMillis())
-        .setBackupAheadMillis(label == last ? old.getBackupAheadMillis() : moment.aheadMillis())
-        .setRestorableAheadMillis(samePoint ? old.getRestorableAheadMillis() : moment.aheadMillis())
+        .setBackupIntervalMillis(isRecurring ? backupMillis - last : old.getBackupIntervalMillis())
+        .setBackupAheadMillis(
+            backupMillis == last ? old.getBackupAheadMillis() : context.aheadMillis())
+        .setRestorableAheadMillis(
+            samePoint ? old.getRestorableAheadMillis() : context.aheadMillis())
         .build();
   }
 
   /** Returns the target to evict for a new one, or empty if the record should grow instead. */
-  private static Optional<String> dispensable(BackupRecord record, long nowMillis) {
+  private static Optional<String> evictionCandidate(BackupRecord record, long nowMillis) {
     Collection<TargetRecord> all = record.getTargetsMap().values();
     Predicate<TargetRecord> isIdle = target -> target.getWriter().getExpiresAtMillis() <= nowMillis;
     if (all.stream().filter(isIdle.negate()).count() >= MAX_TARGETS) {
@@ -250,7 +258,7 @@ public final class BackupRecords {
             target.getProgress().getContinuous()
                 || target.getBackupIntervalMillis() > 0
                 || (newest > 0 && target.getProgress().getBackupMillis() == newest);
-    Optional<String> idlest =
+    Optional<String> longestIdle =
         new TreeMap<>(record.getTargetsMap())
             .entrySet().stream()
                 .filter(target -> isIdle.and(isWatched.negate()).test(target.getValue()))
@@ -258,13 +266,13 @@ public final class BackupRecords {
                     Comparator.comparingLong(
                         target -> target.getValue().getWriter().getExpiresAtMillis()))
                 .map(Map.Entry::getKey);
-    if (idlest.isEmpty() && all.size() >= MAX_WATCHED_TARGETS) {
+    if (longestIdle.isEmpty() && all.size() >= MAX_WATCHED_TARGETS) {
       throw new NotTheWriterException(
           "backups are expected in "
               + all.size()
               + " other targets; give one up with flotilla backup retire");
     }
-    return idlest;
+    return longestIdle;
   }
 
   private static void validate(UpdateRecordRequest request) {
@@ -278,7 +286,7 @@ public final class BackupRecords {
     require(request.getToken() != 0, "a token");
     require(
         isText(request.getTarget()) && isText(request.getName()),
-        "a target and a name of 1 to " + MAX_TEXT + " printable characters");
+        "a target and a name of 1 to " + MAX_TEXT_LENGTH + " printable characters");
     require(
         request.getTtlMillis() >= MIN_TTL_MILLIS && request.getTtlMillis() <= MAX_TTL_MILLIS,
         "a lease of a second to ten minutes");
@@ -289,7 +297,7 @@ public final class BackupRecords {
 
   private static boolean isText(String text) {
     return !text.isEmpty()
-        && text.length() <= MAX_TEXT
+        && text.length() <= MAX_TEXT_LENGTH
         && text.chars().noneMatch(Character::isISOControl);
   }
 

@@ -77,18 +77,18 @@ public final class CutCoordinator {
    * Makes one attempt to take a cut.
    *
    * @param state any committed cluster state; at worst, a stale state makes the attempt fail
-   * @return a future that fails with a {@link VoidCutException} or with the store's exception if no
-   *     cut was taken
+   * @return a future that fails with a {@link CutFailedException} or with the store's exception if
+   *     no cut was taken
    */
   public CompletableFuture<Cut> take(ClusterState state) {
     if (!running.compareAndSet(false, true)) {
-      return CompletableFuture.failedFuture(new VoidCutException("another cut is being taken"));
+      return CompletableFuture.failedFuture(new CutFailedException("another cut is being taken"));
     }
     Attempt attempt = new Attempt(state);
     return pause()
-        .thenCompose(_ -> attempt.ask(new TreeSet<>(attempt.addresses.keySet()), 0))
+        .thenCompose(_ -> attempt.requestHolds(new TreeSet<>(attempt.addresses.keySet()), 0))
         .thenCompose(attempt::hold)
-        .thenCompose(cut -> store.read().thenApply(after -> ifSameGroups(cut, state, after)))
+        .thenCompose(cut -> store.read().thenApply(after -> requireSameGroups(cut, state, after)))
         .whenComplete((_, _) -> running.set(false));
   }
 
@@ -97,15 +97,15 @@ public final class CutCoordinator {
     if (nanos <= 0) {
       return CompletableFuture.completedFuture(true);
     }
-    CompletableFuture<Boolean> over = new CompletableFuture<>();
-    environment.timer().after(nanos, () -> over.complete(true));
-    return over;
+    CompletableFuture<Boolean> elapsed = new CompletableFuture<>();
+    environment.timer().after(nanos, () -> elapsed.complete(true));
+    return elapsed;
   }
 
-  private static Cut ifSameGroups(Cut cut, ClusterState before, ClusterState after) {
+  private static Cut requireSameGroups(Cut cut, ClusterState before, ClusterState after) {
     if (!before.groups().keySet().equals(after.groups().keySet())
         || !before.specs().keySet().equals(after.specs().keySet())) {
-      throw new VoidCutException("a group was added or removed during the cut");
+      throw new CutFailedException("a group was added or removed during the cut");
     }
     return cut;
   }
@@ -123,7 +123,8 @@ public final class CutCoordinator {
      * Sends a hold request to the nodes, and returns the leaders by group id. A limit of 0 blocks
      * no writes.
      */
-    CompletableFuture<SortedMap<Integer, Leader>> ask(SortedSet<Integer> nodes, int limitMillis) {
+    CompletableFuture<SortedMap<Integer, Leader>> requestHolds(
+        SortedSet<Integer> nodes, int limitMillis) {
       HoldRequest request = HoldRequest.newBuilder().setLimitMillis(limitMillis).build();
       LeaderAnswers answers = new LeaderAnswers(groups.keySet(), nodes.size());
       for (int node : nodes) {
@@ -134,20 +135,20 @@ public final class CutCoordinator {
     }
 
     CompletableFuture<Cut> hold(SortedMap<Integer, Leader> leaders) {
-      requireAll(leaders);
+      requireAllLeaders(leaders);
       SortedSet<Integer> nodes = new TreeSet<>();
       leaders.values().forEach(leader -> nodes.add(leader.node()));
       int limitMillis = limit.millis();
       long startedNanos = environment.ticker().nanoTime();
-      return ask(nodes, limitMillis)
+      return requestHolds(nodes, limitMillis)
           .thenCompose(held -> {
             long nowNanos = environment.ticker().nanoTime();
             long roundNanos = nowNanos - startedNanos;
             long heldNanos = Math.min(roundNanos, TimeUnit.MILLISECONDS.toNanos(limitMillis));
             notBeforeNanos = nowNanos + PAUSE_FACTOR * heldNanos;
             return release(nodes, held)
-                .thenApply(
-                    confirmed -> judge(held, confirmed, TimeUnit.NANOSECONDS.toMillis(roundNanos)));
+                .thenApply(confirmed ->
+                    buildCut(held, confirmed, TimeUnit.NANOSECONDS.toMillis(roundNanos)));
           });
     }
 
@@ -162,7 +163,7 @@ public final class CutCoordinator {
             .forEach(leader -> request.addConfirm(leader.end()));
         replies.add(calls.release(node, address(node), request.build()));
       }
-      requireAll(held);
+      requireAllLeaders(held);
       return CompletableFuture.allOf(replies.toArray(CompletableFuture<?>[]::new))
           .thenApply(_ -> {
             SortedMap<Integer, Confirmation> byGroup = new TreeMap<>();
@@ -174,7 +175,7 @@ public final class CutCoordinator {
           });
     }
 
-    Cut judge(
+    Cut buildCut(
         SortedMap<Integer, Leader> held,
         SortedMap<Integer, Confirmation> confirmations,
         long roundMillis) {
@@ -187,19 +188,19 @@ public final class CutCoordinator {
           cut.setLabelMillis(answer.getGroupMillis());
         }
       });
-      limit.sufficed(roundMillis);
+      limit.onCutSucceeded(roundMillis);
       return cut.build();
     }
 
     void requireConfirmed(int group, Verdict verdict, long roundMillis) {
       String name = layout(group).getName();
       if (verdict == Verdict.VERDICT_LOG_GREW) {
-        String why = name + " released itself after " + limit.millis() + " ms";
-        limit.tooShort(roundMillis);
-        throw new VoidCutException(why);
+        String reason = name + " released itself after " + limit.millis() + " ms";
+        limit.onHoldExpired(roundMillis);
+        throw new CutFailedException(reason);
       }
       if (verdict != Verdict.VERDICT_CONFIRMED) {
-        throw new VoidCutException("the leader of " + name + " did not confirm that it leads");
+        throw new CutFailedException("the leader of " + name + " did not confirm that it leads");
       }
     }
 
@@ -218,10 +219,10 @@ public final class CutCoordinator {
       return position.build();
     }
 
-    void requireAll(SortedMap<Integer, Leader> leaders) {
+    void requireAllLeaders(SortedMap<Integer, Leader> leaders) {
       for (GroupLayout group : groups.values()) {
         if (!leaders.containsKey(group.getId())) {
-          throw new VoidCutException(group.getName() + " has no leader that answers");
+          throw new CutFailedException(group.getName() + " has no leader that answers");
         }
       }
     }

@@ -21,12 +21,12 @@ final class HoldLimit {
    *
    * @param roundMillis how long the leaders took to respond to the hold requests
    */
-  synchronized void tooShort(long roundMillis) {
+  synchronized void onHoldExpired(long roundMillis) {
     millis = (int) Math.min(MAX_MILLIS, 2 * Math.max(millis, roundMillis));
   }
 
   /** Lowers the timeout if a successful cut needed less than a quarter of it. */
-  synchronized void sufficed(long roundMillis) {
+  synchronized void onCutSucceeded(long roundMillis) {
     if (4 * roundMillis < millis) {
       millis = Math.max(MIN_MILLIS, millis * 3 / 4);
     }

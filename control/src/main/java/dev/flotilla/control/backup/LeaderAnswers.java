@@ -26,11 +26,11 @@ final class LeaderAnswers {
 
   // Guarded by this.
   private final SortedMap<Integer, Leader> leaders = new TreeMap<>();
-  private int awaited;
+  private int pendingReplies;
 
   LeaderAnswers(Set<Integer> groups, int nodes) {
     this.groups = groups;
-    this.awaited = nodes;
+    this.pendingReplies = nodes;
   }
 
   void add(int node, Optional<HoldReply> answer) {
@@ -46,8 +46,8 @@ final class LeaderAnswers {
             (known, other) -> other.end().getTerm() > known.end().getTerm() ? other : known);
       }
     }
-    awaited--;
-    return awaited == 0 || leaders.size() == groups.size()
+    pendingReplies--;
+    return pendingReplies == 0 || leaders.size() == groups.size()
         ? Optional.of(new TreeMap<>(leaders))
         : Optional.empty();
   }

@@ -68,13 +68,13 @@ public final class BalancerMembership implements AutoCloseable {
    * How long a newly started balancer may take over its share of the master names. Balancers that
    * start together need this time to discover each other.
    */
-  private static final long NEW_NANOS = TimeUnit.SECONDS.toNanos(30);
+  private static final long REBALANCE_WINDOW_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   private final MetaStore meta;
   private final BalancerRecord self;
   private final IntSupplier level;
   private final BooleanSupplier reachesMajority;
-  private final Predicate<String> isHostSilent;
+  private final Predicate<String> isHostUnresponsive;
   private final RouterEnvironment environment;
   private final LongSupplier wallMillis;
   private final Executor serial;
@@ -84,7 +84,7 @@ public final class BalancerMembership implements AutoCloseable {
   private final List<Consumer<BalancerRecord>> joinListeners = new CopyOnWriteArrayList<>();
 
   private volatile @Nullable BalancerRoster roster;
-  private volatile @Nullable MetaFollower follower;
+  private volatile @Nullable MetaFollower rosterWatch;
   private volatile long renewedNanos;
   private volatile boolean stopping;
 
@@ -92,7 +92,7 @@ public final class BalancerMembership implements AutoCloseable {
   private long lease;
 
   private boolean hasRegistered;
-  private long newUntilNanos;
+  private long rebalanceUntilNanos;
   private CompletableFuture<?> pendingWrite = CompletableFuture.allOf();
 
   /** The event that a master name now points to a different address. */
@@ -104,27 +104,27 @@ public final class BalancerMembership implements AutoCloseable {
    * @param level supplies the feature level (the cluster-wide version that enables new formats);
    *     nothing is written below level 7
    * @param reachesMajority tests whether a majority of some group responds to this balancer
-   * @param isHostSilent tests whether the nodes on an address's host have stopped responding
+   * @param isHostUnresponsive tests whether the nodes on an address's host have stopped responding
    */
   public BalancerMembership(
       MetaStore meta,
       BalancerRecord self,
       IntSupplier level,
       BooleanSupplier reachesMajority,
-      Predicate<String> isHostSilent,
+      Predicate<String> isHostUnresponsive,
       RouterEnvironment environment,
       LongSupplier wallMillis) {
     this.meta = meta;
     this.self = self;
     this.level = level;
     this.reachesMajority = reachesMajority;
-    this.isHostSilent = isHostSilent;
+    this.isHostUnresponsive = isHostUnresponsive;
     this.environment = environment;
     this.wallMillis = wallMillis;
     this.serial = work -> environment.timer().after(0, work);
     this.task = environment.task("registration");
     this.renewedNanos = now();
-    this.newUntilNanos = renewedNanos;
+    this.rebalanceUntilNanos = renewedNanos;
   }
 
   /**
@@ -132,7 +132,8 @@ public final class BalancerMembership implements AutoCloseable {
    * directed to them immediately.
    */
   public void start() {
-    follower = meta.follow(BalancerRoster.PREFIX, copy -> serial.execute(() -> learn(copy)));
+    rosterWatch =
+        meta.follow(BalancerRoster.PREFIX, copy -> serial.execute(() -> updateRoster(copy)));
     serial.execute(this::tick);
   }
 
@@ -152,7 +153,7 @@ public final class BalancerMembership implements AutoCloseable {
     return self;
   }
 
-  public boolean knowsRoster() {
+  public boolean hasRoster() {
     return roster != null;
   }
 
@@ -190,14 +191,14 @@ public final class BalancerMembership implements AutoCloseable {
    * would serve clients at least as well.
    */
   public boolean isIsolated() {
-    return !hasRenewedLately() && !reachesMajority();
+    return !hasRenewedRecently() && !reachesMajority();
   }
 
   public boolean reachesMajority() {
     return reachesMajority.getAsBoolean();
   }
 
-  public boolean hasRenewedLately() {
+  public boolean hasRenewedRecently() {
     return now() - renewedNanos <= leaseNanos();
   }
 
@@ -226,7 +227,8 @@ public final class BalancerMembership implements AutoCloseable {
             this::tick);
     if (lease != 0) {
       // A renewal does not wait for the previous one, which may be stuck on an unresponsive leader.
-      var _ = task.start(() -> meta.renewLease(lease).thenComposeAsync(this::renewed, serial));
+      var _ =
+          task.start(() -> meta.renewLease(lease).thenComposeAsync(this::onLeaseRenewed, serial));
     }
     reconcile();
   }
@@ -235,14 +237,14 @@ public final class BalancerMembership implements AutoCloseable {
    * Handles a successful lease renewal. Rereads the roster if the metadata group's revision has
    * advanced, because the watch may be polling an unresponsive replica.
    */
-  private CompletableFuture<Void> renewed(long revision) {
+  private CompletableFuture<Void> onLeaseRenewed(long revision) {
     renewedNanos = now();
     // Other leases are checked here because only a successful write proves that a new leader has
     // restarted the lease timers.
     for (BalancerRecord other : roster().alive()) {
       if (!other.getName().equals(self.getName())
           && !roster().mastersOf(other).isEmpty()
-          && isHostSilent.test(other.getHttp())) {
+          && isHostUnresponsive.test(other.getHttp())) {
         var _ = task.start(() -> evictIfOverdue(other));
       }
     }
@@ -264,10 +266,10 @@ public final class BalancerMembership implements AutoCloseable {
   }
 
   private CompletableFuture<Void> refresh() {
-    return meta.getAll(BalancerRoster.PREFIX).thenAcceptAsync(this::learn, serial);
+    return meta.getAll(BalancerRoster.PREFIX).thenAcceptAsync(this::updateRoster, serial);
   }
 
-  private void learn(MetaCopy copy) {
+  private void updateRoster(MetaCopy copy) {
     boolean isFirst = roster == null;
     if (!isFirst && copy.revision() <= roster().revision()) {
       return;
@@ -308,7 +310,7 @@ public final class BalancerMembership implements AutoCloseable {
       write(this::register);
     } else {
       changes()
-          .next(now() - newUntilNanos < 0)
+          .next(now() - rebalanceUntilNanos < 0)
           .ifPresent(change -> write(() -> meta.commit(change)));
     }
   }
@@ -323,7 +325,7 @@ public final class BalancerMembership implements AutoCloseable {
     // A balancer that returns after a failure may fail again, so it takes no master names from live
     // balancers.
     if (roster().find(self.getName()).filter(this::isReturnFromFailure).isEmpty()) {
-      newUntilNanos = now() + NEW_NANOS;
+      rebalanceUntilNanos = now() + REBALANCE_WINDOW_NANOS;
     }
     return meta.grantLease(leaseSeconds())
         .thenComposeAsync(
@@ -383,6 +385,6 @@ public final class BalancerMembership implements AutoCloseable {
   public void close() {
     stopping = true;
     task.close();
-    Optional.ofNullable(follower).ifPresent(MetaFollower::close);
+    Optional.ofNullable(rosterWatch).ifPresent(MetaFollower::close);
   }
 }

@@ -116,12 +116,12 @@ public final class BalancerRoster {
   }
 
   BalancerSummary status(BalancerRecord record, boolean alive) {
-    String ended =
+    String inactiveState =
         record.getState() == State.STATE_STOPPED ? BalancerSummary.STOPPED : BalancerSummary.DOWN;
     boolean diedUnobserved = !alive && record.getState() == State.STATE_STARTED;
     return new BalancerSummary(
         record.getName(),
-        alive ? BalancerSummary.UP : ended,
+        alive ? BalancerSummary.UP : inactiveState,
         diedUnobserved ? 0 : record.getSinceMillis(),
         record.getVersion(),
         record.getHttp(),

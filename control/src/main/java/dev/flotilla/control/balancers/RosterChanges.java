@@ -28,7 +28,7 @@ record RosterChanges(BalancerRoster roster, BalancerRecord self, long nowMillis)
    * How long the record of an inactive balancer without a configured name is kept. An orchestrator
    * restarts such balancers at new addresses, so their old records must expire.
    */
-  static final long FORGET_UNNAMED_MILLIS = TimeUnit.MINUTES.toMillis(10);
+  static final long UNNAMED_RETENTION_MILLIS = TimeUnit.MINUTES.toMillis(10);
 
   /**
    * Registers this balancer. The registration replaces an inactive balancer at the same address,
@@ -36,10 +36,10 @@ record RosterChanges(BalancerRoster roster, BalancerRecord self, long nowMillis)
    */
   MetaTransaction register(long lease) {
     MetaTransaction change =
-        ended()
+        inactiveBalancers()
             .filter(old -> !old.getName().equals(self.getName()) && isAtOwnAddress(old))
             .findFirst()
-            .map(this::forget)
+            .map(this::removeRecord)
             .orElseGet(MetaTransaction::new);
     return setState(change, self, State.STATE_STARTED)
         .put(LEASES + self.getName(), ByteString.EMPTY, lease);
@@ -73,7 +73,7 @@ record RosterChanges(BalancerRoster roster, BalancerRecord self, long nowMillis)
         .findFirst()
         .map(name -> assign(new MetaTransaction(), name, BalancerRoster.asMaster(self)))
         .or(this::markDown)
-        .or(this::forgetExpired);
+        .or(this::removeExpired);
   }
 
   private boolean shouldTake(String name, boolean isNew) {
@@ -82,16 +82,17 @@ record RosterChanges(BalancerRoster roster, BalancerRecord self, long nowMillis)
             .filter(each -> roster.mastersOf(each).contains(name))
             .findFirst();
     if (holder.isEmpty()) {
-      return roster.candidates(name).stream().allMatch(each -> load(each) >= load(self));
+      return roster.candidates(name).stream()
+          .allMatch(each -> masterCount(each) >= masterCount(self));
     }
     if (holder.get().getName().equals(self.getName())) {
       // After a quick restart, the name still has the earlier process's address and run id.
       return !roster.master(name).orElseThrow().getRunId().equals(self.getRunId());
     }
-    return isNew && load(holder.get()) > load(self) + 1;
+    return isNew && masterCount(holder.get()) > masterCount(self) + 1;
   }
 
-  private int load(BalancerRecord balancer) {
+  private int masterCount(BalancerRecord balancer) {
     return roster.mastersOf(balancer).size();
   }
 
@@ -102,18 +103,18 @@ record RosterChanges(BalancerRoster roster, BalancerRecord self, long nowMillis)
   }
 
   private Optional<MetaTransaction> markDown() {
-    return ended()
+    return inactiveBalancers()
         .filter(each -> each.getState() == State.STATE_STARTED)
         .findFirst()
         .map(dead -> setState(ifUnchanged(RECORDS + dead.getName()), dead, State.STATE_DOWN));
   }
 
-  private Optional<MetaTransaction> forgetExpired() {
-    return ended()
-        .filter(
-            each -> !each.getNamed() && nowMillis - each.getSinceMillis() >= FORGET_UNNAMED_MILLIS)
+  private Optional<MetaTransaction> removeExpired() {
+    return inactiveBalancers()
+        .filter(each ->
+            !each.getNamed() && nowMillis - each.getSinceMillis() >= UNNAMED_RETENTION_MILLIS)
         .findFirst()
-        .map(this::forget);
+        .map(this::removeRecord);
   }
 
   /**
@@ -134,7 +135,9 @@ record RosterChanges(BalancerRoster roster, BalancerRecord self, long nowMillis)
     List<BalancerRecord> chosen = new ArrayList<>();
     for (String name : roster.mastersOf(self)) {
       successors(name).stream()
-          .min(Comparator.comparingInt(each -> load(each) + Collections.frequency(chosen, each)))
+          .min(
+              Comparator.comparingInt(
+                  each -> masterCount(each) + Collections.frequency(chosen, each)))
           .ifPresent(to -> {
             chosen.add(to);
             assign(change, name, BalancerRoster.asMaster(to));
@@ -186,17 +189,17 @@ record RosterChanges(BalancerRoster roster, BalancerRecord self, long nowMillis)
     if (roster.isAlive(name)) {
       throw RefusedChange.conflict("The balancer " + name + " still runs. Stop it first.");
     }
-    return forget(record);
+    return removeRecord(record);
   }
 
-  private MetaTransaction forget(BalancerRecord record) {
+  private MetaTransaction removeRecord(BalancerRecord record) {
     String key = RECORDS + record.getName();
     return record.getNamed()
         ? setState(ifUnchanged(key), record, State.STATE_REMOVED)
         : ifUnchanged(key).delete(key);
   }
 
-  private Stream<BalancerRecord> ended() {
+  private Stream<BalancerRecord> inactiveBalancers() {
     return roster.all().stream()
         .filter(each -> !roster.isAlive(each.getName()) && each.getState() != State.STATE_REMOVED);
   }

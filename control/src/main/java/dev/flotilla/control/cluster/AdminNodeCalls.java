@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
  * Sends the control plane's status requests and membership changes to the nodes' admin services.
  */
 public final class AdminNodeCalls implements NodeCalls {
-  private static final long STATUS_SECONDS = 2;
+  private static final long STATUS_TIMEOUT_SECONDS = 2;
 
   /**
    * The margin by which the RPC deadline of a membership change exceeds the new member's catch-up
@@ -30,7 +30,7 @@ public final class AdminNodeCalls implements NodeCalls {
 
   @Override
   public CompletableFuture<Optional<NodeStatus>> status(int node, String address) {
-    Deadline deadline = Deadline.after(STATUS_SECONDS, TimeUnit.SECONDS);
+    Deadline deadline = Deadline.after(STATUS_TIMEOUT_SECONDS, TimeUnit.SECONDS);
     return admin
         .status(address, StatusRequest.getDefaultInstance(), deadline)
         .thenApply(answer ->

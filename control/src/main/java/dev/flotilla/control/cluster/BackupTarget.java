@@ -22,11 +22,11 @@ public record BackupTarget(
     @Nullable Long restorableAgeMillis,
     @Nullable Long limitMillis,
     boolean late) {
-  public static List<BackupTarget> in(ClusterView view) {
-    return view.backup().map(BackupTarget::in).orElse(List.of());
+  public static List<BackupTarget> listFrom(ClusterView view) {
+    return view.backup().map(BackupTarget::listFrom).orElse(List.of());
   }
 
-  public static List<BackupTarget> in(BackupStatus status) {
+  public static List<BackupTarget> listFrom(BackupStatus status) {
     return status.getTargetsList().stream()
         .map(target ->
             new BackupTarget(

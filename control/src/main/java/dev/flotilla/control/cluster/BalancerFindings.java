@@ -14,23 +14,23 @@ final class BalancerFindings {
   private BalancerFindings() {}
 
   static List<Finding> of(List<BalancerSummary> balancers) {
-    boolean anyRuns = balancers.stream().anyMatch(BalancerSummary::runs);
+    boolean anyRunning = balancers.stream().anyMatch(BalancerSummary::runs);
     return balancers.stream()
-        .filter(each -> each.hasFailed() || !anyRuns)
-        .map(each -> finding(each, anyRuns))
+        .filter(each -> each.hasFailed() || !anyRunning)
+        .map(each -> finding(each, anyRunning))
         .toList();
   }
 
-  private static Finding finding(BalancerSummary balancer, boolean anyRuns) {
+  private static Finding finding(BalancerSummary balancer, boolean anyRunning) {
     return new Finding(
         Severity.WARN,
         List.of(),
         List.of(balancer.name()),
         Phrase.of("{this balancer is|these balancers are} ")
             .then(balancer.state())
-            .then(anyRuns ? "" : ", and no other serves HTTP, Redis or etcd clients"),
+            .then(anyRunning ? "" : ", and no other serves HTTP, Redis or etcd clients"),
         Phrase.of(
-            anyRuns
+            anyRunning
                 ? "start {it|them}, or if {it is|they are} gone for good, see flotilla balancers remove"
                 : "start a balancer"),
         List.of(),

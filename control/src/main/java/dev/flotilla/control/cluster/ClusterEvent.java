@@ -89,7 +89,7 @@ public record ClusterEvent(
    * Converts an event reported by a node. Returns empty for redundant events. For example, a
    * follower's discovery of its leader is implied by the leader's own event.
    */
-  static Optional<ClusterEvent> of(String node, NodeEvent event, EventSentences sentences) {
+  static Optional<ClusterEvent> of(String node, NodeEvent event, EventFormatter formatter) {
     Kind kind =
         switch (event.getKind()) {
           case EVENT_KIND_LEADER -> Kind.LEADER;
@@ -100,7 +100,7 @@ public record ClusterEvent(
           case EVENT_KIND_MASS_DELETION -> Kind.MASS_DELETION;
           case EVENT_KIND_DISK_FULL, EVENT_KIND_DISK_AVAILABLE -> Kind.DISK;
           case EVENT_KIND_ADMIN ->
-              EventSentences.isBackupStep(event) ? Kind.BACKUP_STEP : Kind.CONFIGURATION;
+              EventFormatter.isBackupStep(event) ? Kind.BACKUP_STEP : Kind.CONFIGURATION;
           case EVENT_KIND_STARTED, EVENT_KIND_STOPPING -> Kind.CONFIGURATION;
           case EVENT_KIND_FOLLOWER, EVENT_KIND_NO_LEADER, EVENT_KIND_UNSPECIFIED, UNRECOGNIZED ->
               null;
@@ -117,7 +117,7 @@ public record ClusterEvent(
           default -> Severity.INFO;
         };
     String group = event.getGroup() == 0 ? null : event.getGroupName();
-    String text = sentences.of(node, event);
+    String text = formatter.format(node, event);
     // All nodes report the same deletion, and their reports must be equal to be merged.
     String subject = kind == Kind.MASS_DELETION ? null : node;
     return Optional.of(

@@ -37,9 +37,9 @@ public final class ClusterMonitor {
   private final IntFunction<String> names;
 
   // Guarded by this.
-  private final Map<String, Long> lastEvents = new HashMap<>();
+  private final Map<String, Long> lastEventNumbers = new HashMap<>();
   private final Set<Integer> groupsThatTookWrites = new HashSet<>();
-  private ClusterView last = ClusterView.EMPTY;
+  private ClusterView lastView = ClusterView.EMPTY;
 
   /**
    * Creates a monitor.
@@ -49,7 +49,7 @@ public final class ClusterMonitor {
    */
   public ClusterMonitor(
       ClusterAdmin admin, LongSupplier wallMillis, Duration timeout, boolean stateHash) {
-    this(admin, wallMillis, timeout, stateHash, ClusterJoin.NAMES_BY_ID);
+    this(admin, wallMillis, timeout, stateHash, ClusterViewBuilder.NAMES_BY_ID);
   }
 
   /**
@@ -85,7 +85,7 @@ public final class ClusterMonitor {
     return poll.query(Stream.concat(members, addresses.stream()))
         .thenApply(_ -> {
           admin.retainOnly(poll.queried);
-          return join(known, poll.answers);
+          return buildView(known, poll.answers);
         });
   }
 
@@ -94,18 +94,19 @@ public final class ClusterMonitor {
    *
    * @param state the state stored in the metadata group, or null if unknown
    */
-  public CompletableFuture<ClusterView> fetchRecorded(
+  public CompletableFuture<ClusterView> fetchRegistered(
       List<GroupView> known, @Nullable ClusterState state) {
     return state == null
         ? fetchView(known, List.of())
-        : fetchView(known, spareAddresses(known, state)).thenApply(view -> view.with(state));
+        : fetchView(known, nonMemberAddresses(known, state))
+            .thenApply(view -> view.withState(state));
   }
 
   /**
    * Returns the addresses of the nodes that belong to no known group. Members are queried at the
    * caller's addresses instead, which may differ from those in the cluster state.
    */
-  private static List<String> spareAddresses(List<GroupView> known, ClusterState state) {
+  private static List<String> nonMemberAddresses(List<GroupView> known, ClusterState state) {
     Map<Integer, String> addresses = state.addresses();
     known.forEach(group -> group.members().forEach(member -> addresses.remove(member.node())));
     return List.copyOf(addresses.values());
@@ -124,23 +125,23 @@ public final class ClusterMonitor {
     CompletableFuture<Void> query(Stream<String> addresses) {
       // All addresses are marked first, so that MAX_NODES excludes discovered nodes rather than
       // known ones.
-      List<String> claimed = addresses.filter(this::claim).toList();
+      List<String> newAddresses = addresses.filter(this::markQueried).toList();
       return CompletableFuture.allOf(
-          claimed.stream().map(this::ask).toArray(CompletableFuture<?>[]::new));
+          newAddresses.stream().map(this::queryNode).toArray(CompletableFuture<?>[]::new));
     }
 
-    private synchronized boolean claim(String address) {
+    private synchronized boolean markQueried(String address) {
       return !address.isEmpty() && queried.size() < MAX_NODES && queried.add(address);
     }
 
-    private CompletableFuture<Void> ask(String address) {
+    private CompletableFuture<Void> queryNode(String address) {
       return admin
           .status(address, request(address), deadline)
           .thenCompose(answer -> {
             synchronized (this) {
               answers.put(address, answer);
             }
-            return query(ClusterJoin.membersNamedBy(answer).map(MemberStatus::getAddress));
+            return query(ClusterViewBuilder.membersListedIn(answer).map(MemberStatus::getAddress));
           });
     }
   }
@@ -148,24 +149,25 @@ public final class ClusterMonitor {
   private synchronized StatusRequest request(String address) {
     return StatusRequest.newBuilder()
         .setStateHash(stateHash)
-        .setEventsAfter(lastEvents.getOrDefault(address, 0L))
+        .setEventsAfter(lastEventNumbers.getOrDefault(address, 0L))
         .build();
   }
 
-  private synchronized ClusterView join(List<GroupView> known, Map<String, NodeAnswer> answers) {
-    lastEvents.keySet().retainAll(answers.keySet());
+  private synchronized ClusterView buildView(
+      List<GroupView> known, Map<String, NodeAnswer> answers) {
+    lastEventNumbers.keySet().retainAll(answers.keySet());
     answers.forEach((address, answer) -> {
       if (answer instanceof NodeAnswer.Answered(NodeStatus status)) {
         // Events are in ascending order.
-        status.getEventsList().forEach(event -> lastEvents.put(address, event.getNumber()));
+        status.getEventsList().forEach(event -> lastEventNumbers.put(address, event.getNumber()));
       }
     });
-    last =
-        new ClusterJoin(last, wallMillis.getAsLong(), known, answers, names)
+    lastView =
+        new ClusterViewBuilder(lastView, wallMillis.getAsLong(), known, answers, names)
             .view(groupsThatTookWrites::contains);
-    last.groups().stream()
-        .filter(ClusterView.Group::takesWrites)
+    lastView.groups().stream()
+        .filter(ClusterView.Group::acceptsWrites)
         .forEach(group -> groupsThatTookWrites.add(group.id()));
-    return last;
+    return lastView;
   }
 }

@@ -37,8 +37,8 @@ import org.jspecify.annotations.Nullable;
  * @param groups the groups, sorted by id
  * @param nodes the nodes, sorted by id; nodes without an id come first
  * @param events the events since the previous view, oldest first
- * @param overview the desired state and the progress towards it, or null until {@link #with} adds
- *     it
+ * @param overview the desired state and the progress towards it, or null until {@link #withState}
+ *     adds it
  * @param quotas the storage quotas, or empty until {@link #withQuotas} adds them
  * @param refusals the Redis commands recently rejected for exceeding a limit, or empty until {@link
  *     #withRefusals} adds those that the caller may see
@@ -78,7 +78,8 @@ public record ClusterView(
    */
   public static ClusterView of(
       ClusterView before, long atMillis, List<GroupView> known, Map<String, NodeAnswer> answers) {
-    return new ClusterJoin(before, atMillis, known, answers, ClusterJoin.NAMES_BY_ID).view();
+    return new ClusterViewBuilder(before, atMillis, known, answers, ClusterViewBuilder.NAMES_BY_ID)
+        .view();
   }
 
   /**
@@ -86,7 +87,7 @@ public record ClusterView(
    * nodes are omitted even if a node still reports them, as are the availability events of a group
    * that is still bootstrapping.
    */
-  public ClusterView with(ClusterState state) {
+  public ClusterView withState(ClusterState state) {
     Predicate<Node> isRemoved =
         node ->
             state.nodes().getOrDefault(node.id(), NodeSpec.getDefaultInstance()).getState()
@@ -164,7 +165,7 @@ public record ClusterView(
   public SortedMap<Integer, HealthSummary> health() {
     SortedMap<Integer, HealthSummary> health = new TreeMap<>();
     if (overview == null) {
-      HealthView.observed(nodes.stream().map(Node::id).filter(id -> id != 0).toList(), reports())
+      HealthView.fromPoll(nodes.stream().map(Node::id).filter(id -> id != 0).toList(), reports())
           .nodes()
           .forEach((id, node) -> health.put(id, HealthSummary.of(node)));
     } else {
@@ -178,15 +179,15 @@ public record ClusterView(
   }
 
   /** Returns the group's desired state, or empty without an {@link #overview}. */
-  public Optional<Overview.Group> wanted(Group group) {
+  public Optional<Overview.Group> desiredState(Group group) {
     return overview == null
         ? Optional.empty()
         : overview.groups().stream().filter(each -> each.id() == group.id()).findFirst();
   }
 
   /** Returns whether the group is still bootstrapping, and so is not expected to have a leader. */
-  public boolean isFounding(Group group) {
-    return wanted(group).filter(wanted -> wanted.state().equals("founding")).isPresent();
+  public boolean isBootstrapping(Group group) {
+    return desiredState(group).filter(desired -> desired.state().equals("founding")).isPresent();
   }
 
   /**
@@ -224,7 +225,7 @@ public record ClusterView(
   }
 
   /** Restricts this view to one group; null keeps all groups. */
-  public ClusterView only(@Nullable String group) {
+  public ClusterView restrictTo(@Nullable String group) {
     return group == null
         ? this
         : new ClusterView(
@@ -301,7 +302,7 @@ public record ClusterView(
       return GroupView.isMeta(name, kind);
     }
 
-    Group since(long millis) {
+    Group withSinceMillis(long millis) {
       return new Group(id, name, kind, slots, leader, term, millis, changing, members, others);
     }
 
@@ -317,7 +318,7 @@ public record ClusterView(
     /** Returns the voters that currently do not count towards a quorum. */
     public List<Member> missingVoters() {
       return voters().stream()
-          .filter(member -> !member.state().isActive() && !member.isHeardByLeader())
+          .filter(member -> !member.state().isActive() && !member.isReachableByLeaderOnly())
           .toList();
     }
 
@@ -325,27 +326,27 @@ public record ClusterView(
      * Returns how many missing voters must return to restore a quorum, or 0 if the group has a
      * quorum.
      */
-    public int lackingForQuorum() {
+    public int quorumShortfall() {
       int voters = voters().size();
       return Math.max(0, voters / 2 + 1 - (voters - missingVoters().size()));
     }
 
     /** Returns a text such as {@code 1 of 3 voters answers}. */
-    String answeringVoters() {
+    String describeReachableVoters() {
       int voters = voters().size();
       int answering = voters - missingVoters().size();
       return answering + " of " + voters + " voters " + (answering == 1 ? "answers" : "answer");
     }
 
     public boolean hasQuorum() {
-      return lackingForQuorum() == 0;
+      return quorumShortfall() == 0;
     }
 
     /**
      * Returns whether the group has a quorum and a reachable leader whose state machine is serving
      * clients.
      */
-    public boolean takesWrites() {
+    public boolean acceptsWrites() {
       return leader != null
           && leader.replica().getAppliedIndex() > 0
           && leader.replica().getOutOfService().isEmpty()
@@ -388,7 +389,7 @@ public record ClusterView(
      * Returns whether the node is unreachable from this process but still responds to the group's
      * leader.
      */
-    boolean isHeardByLeader() {
+    boolean isReachableByLeaderOnly() {
       return state == State.UNREACHABLE
           && lag != null
           && sinceContactMillis != null

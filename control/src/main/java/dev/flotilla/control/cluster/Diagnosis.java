@@ -32,12 +32,12 @@ import java.util.stream.Stream;
  */
 public record Diagnosis(List<Finding> findings, double lostShare, String conclusion) {
   /** A voter this many entries behind its leader counts as lagging. */
-  static final long FAR_BEHIND = 10_000;
+  static final long LAG_THRESHOLD_ENTRIES = 10_000;
 
   static final long SLOW_FSYNC_MICROS = 100_000;
 
   /** An election that takes longer is considered stuck. */
-  static final long ELECTION_MILLIS = 5_000;
+  static final long STUCK_ELECTION_MILLIS = 5_000;
 
   /**
    * How long a quorum must be lost before {@code flotilla recover} is suggested. A recovery may
@@ -51,10 +51,10 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
    */
   static final long STUCK_MOVE_SECONDS = 60;
 
-  private static final long RECENT_MILLIS = 5_000;
-  private static final int MAX_NAMED = 4;
+  private static final long RECENT_FAILURE_MILLIS = 5_000;
+  private static final int MAX_LISTED_NAMES = 4;
   private static final Phrase ITS_LEADER = Phrase.of("{its|their} leader ");
-  private static final String FREE_SPACE = "free space outside the node's folder";
+  private static final String FREE_SPACE_REMEDY = "free space outside the node's folder";
 
   public Diagnosis {
     findings = List.copyOf(findings);
@@ -70,14 +70,14 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
   }
 
   /** Formats names as {@code g1, g2 and g3}, or {@code g1, g2, g3 and 7 more}. */
-  public static String list(List<String> names, String word) {
+  public static String formatList(List<String> names, String conjunction) {
     int size = names.size();
     if (size <= 1) {
       return String.join("", names);
     }
-    int shown = size <= MAX_NAMED ? size - 1 : MAX_NAMED - 1;
-    String last = size <= MAX_NAMED ? names.getLast() : size - shown + " more";
-    return String.join(", ", names.subList(0, shown)) + " " + word + " " + last;
+    int shown = size <= MAX_LISTED_NAMES ? size - 1 : MAX_LISTED_NAMES - 1;
+    String last = size <= MAX_LISTED_NAMES ? names.getLast() : size - shown + " more";
+    return String.join(", ", names.subList(0, shown)) + " " + conjunction + " " + last;
   }
 
   private static final class Examination {
@@ -86,7 +86,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
     private final List<Finding> findings = new ArrayList<>();
 
     /** Stopped nodes already mentioned in a finding about a group. */
-    private final Set<Integer> named = new HashSet<>();
+    private final Set<Integer> reportedNodes = new HashSet<>();
 
     Examination(ClusterView view) {
       this.view = view;
@@ -96,11 +96,11 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
     Diagnosis diagnosis() {
       List<Group> unavailable =
           view.groups().stream()
-              .filter(group -> !isWritable(group) && !view.isFounding(group))
+              .filter(group -> !isWritable(group) && !view.isBootstrapping(group))
               .toList();
       unavailable.forEach(this::examine);
       view.nodes().forEach(this::examine);
-      view.groups().stream().filter(Group::takesWrites).forEach(this::examineMembers);
+      view.groups().stream().filter(Group::acceptsWrites).forEach(this::examineMembers);
       Overview overview = view.overview();
       if (overview != null) {
         overview.progress().moves().forEach(this::examine);
@@ -110,7 +110,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
                 node -> node.groups().isEmpty() && !node.answers() && node.state().equals("active"))
             .forEach(this::examineWithoutReplicas);
       }
-      GroupLocks.in(view).stream().filter(GroupLocks::isStuck).forEach(this::examine);
+      GroupLocks.listFrom(view).stream().filter(GroupLocks::isStuck).forEach(this::examine);
       findings.addAll(MaintenanceFindings.of(view));
       findings.addAll(SiteFindings.of(view));
       findings.addAll(QuotaFindings.of(view));
@@ -124,7 +124,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
     }
 
     private static boolean isWritable(Group group) {
-      return group.takesWrites()
+      return group.acceptsWrites()
           && group.leader() != null
           && !group.leader().node().status().getDiskFull();
     }
@@ -134,10 +134,10 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
      * or none any more.
      */
     private boolean hasData(Group group) {
-      boolean isEmpty =
+      boolean hasNoCommittedData =
           group.kind() == GroupKind.KV
-              && view.wanted(group).filter(wanted -> wanted.slots() == 0).isPresent();
-      return !group.isMeta() && !isEmpty;
+              && view.desiredState(group).filter(wanted -> wanted.slots() == 0).isPresent();
+      return !group.isMeta() && !hasNoCommittedData;
     }
 
     private void examine(Overview.RunningMove move) {
@@ -167,7 +167,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
       List<String> down =
           view.groups().stream()
               .filter(group -> group.kind() == GroupKind.KV && hasData(group))
-              .filter(group -> !group.takesWrites() && !view.isFounding(group))
+              .filter(group -> !group.acceptsWrites() && !view.isBootstrapping(group))
               .map(Group::name)
               .toList();
       findings.add(
@@ -181,7 +181,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
                       "check that {its leader reaches|their leaders reach} the leaders of all other groups,"
                           + " unless a large Redis command is still running, which can take minutes")
                   : Phrase.plain(
-                      "bring back " + list(down, "and") + ", which may have to decide it"),
+                      "bring back " + formatList(down, "and") + ", which may have to decide it"),
               List.of(),
               Runbook.LOCK_STUCK,
               view.atMillis() - locks.oldestLockMillis()));
@@ -193,31 +193,31 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
       }
       List<String> data = unavailable.stream().filter(this::hasData).map(Group::name).toList();
       if (data.isEmpty() && !unavailable.isEmpty()) {
-        return "Every group with data takes writes" + reservation();
+        return "Every group with data takes writes" + caveat();
       }
       if (!unavailable.isEmpty()) {
-        String names = list(data, "and");
+        String names = formatList(data, "and");
         String keys =
             share == 0 ? "" : String.format(Locale.ROOT, ": %.0f %% of all keys", 100 * share);
         return names + (data.size() == 1 ? " takes" : " take") + " no writes" + keys + ".";
       }
       return "Every group takes writes"
-          + (findings.isEmpty() ? " and all members answer." : reservation());
+          + (findings.isEmpty() ? " and all members answer." : caveat());
     }
 
-    private String reservation() {
-      List<String> needy =
+    private String caveat() {
+      List<String> needingAttention =
           subjects(findings.stream().filter(each -> !MaintenanceFindings.isCatchUp(each)));
-      if (needy.isEmpty() && !findings.isEmpty()) {
+      if (needingAttention.isEmpty() && !findings.isEmpty()) {
         List<String> nodes = subjects(findings.stream());
         return ", and "
-            + list(nodes, "and")
+            + formatList(nodes, "and")
             + (nodes.size() == 1 ? " is" : " are")
             + " catching up.";
       }
       return ", but "
-          + list(needy, "and")
-          + (needy.size() == 1 ? " needs" : " need")
+          + formatList(needingAttention, "and")
+          + (needingAttention.size() == 1 ? " needs" : " need")
           + " attention.";
     }
 
@@ -227,33 +227,35 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
 
     /** Explains why a group accepts no writes. */
     private void examine(Group group) {
-      int lacking = group.lackingForQuorum();
+      int shortfall = group.quorumShortfall();
       Member leader = group.leader();
-      Node hidden = leader == null ? health.hiddenLeader(group).orElse(null) : null;
-      if (hidden != null) {
-        named.add(hidden.id());
-        boolean byAll = health.lacksBalancers(hidden);
+      Node unreachableLeader =
+          leader == null ? health.unreachableLiveLeader(group).orElse(null) : null;
+      if (unreachableLeader != null) {
+        reportedNodes.add(unreachableLeader.id());
+        boolean isolatedFromBalancers = health.isIsolatedFromBalancers(unreachableLeader);
         add(
             group,
-            byAll
-                ? Phrase.of("no balancer reaches {its|their} leader ").then(hidden.name())
+            isolatedFromBalancers
+                ? Phrase.of("no balancer reaches {its|their} leader ")
+                    .then(unreachableLeader.name())
                 : ITS_LEADER
-                    .then(hidden.name())
+                    .then(unreachableLeader.name())
                     .then(Phrase.of(" does not answer here, but {its|their} followers hear it")),
             "check the network from "
-                + (byAll ? "the balancers" : "here")
+                + (isolatedFromBalancers ? "the balancers" : "here")
                 + " to "
-                + hidden.address(),
+                + unreachableLeader.address(),
             List.of(),
             Runbook.NODE_DEGRADED);
-      } else if (lacking > 0) {
-        withoutQuorum(group, lacking);
+      } else if (shortfall > 0) {
+        examineQuorumLoss(group, shortfall);
       } else if (leader == null) {
-        boolean stuck = view.atMillis() - group.sinceMillis() >= ELECTION_MILLIS;
+        boolean stuck = view.atMillis() - group.sinceMillis() >= STUCK_ELECTION_MILLIS;
         add(
             group,
             Phrase.plain(
-                group.answeringVoters()
+                group.describeReachableVoters()
                     + (stuck ? ", but elect no leader" : " and elect a leader")),
             stuck
                 ? "check the network between them, and their disks"
@@ -263,7 +265,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
       } else if (leader.node().status().getDiskFull()) {
         Phrase cause =
             Phrase.plain("the disk of ").then(ITS_LEADER).then(leader.node().name() + " is full");
-        add(group, cause, FREE_SPACE, List.of(), Runbook.DISK_FULL);
+        add(group, cause, FREE_SPACE_REMEDY, List.of(), Runbook.DISK_FULL);
       } else {
         String reason = leader.replica().getOutOfService();
         add(
@@ -275,7 +277,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
       }
     }
 
-    private void withoutQuorum(Group group, int lacking) {
+    private void examineQuorumLoss(Group group, int shortfall) {
       List<Member> stopped =
           group.missingVoters().stream()
               .filter(
@@ -291,7 +293,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
               + group.name()
               + (down.isEmpty() ? "" : " --lost " + String.join(",", down))
               + " --dry-run";
-      if (stopped.size() < lacking && isEmpty()) {
+      if (stopped.size() < shortfall && hasNoCommittedData()) {
         add(
             group,
             Phrase.plain("no node that answers holds any data"),
@@ -300,7 +302,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
             Runbook.NO_LEADER);
         return;
       }
-      if (stopped.size() < lacking) {
+      if (stopped.size() < shortfall) {
         add(
             group,
             Phrase.of("too few voters hold {its|their} data"),
@@ -309,22 +311,29 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
             Runbook.NO_LEADER);
         return;
       }
-      stopped.forEach(member -> named.add(member.node().id()));
-      String remedy = start(stopped, lacking);
+      stopped.forEach(member -> reportedNodes.add(member.node().id()));
+      String remedy = startRemedy(stopped, shortfall);
       List<String> commands = new ArrayList<>();
-      down.stream().limit(lacking).forEach(node -> commands.add("flotilla node " + node));
-      if (!down.isEmpty() && !isEmpty() && view.atMillis() - group.sinceMillis() >= OUTAGE_MILLIS) {
+      down.stream().limit(shortfall).forEach(node -> commands.add("flotilla node " + node));
+      if (!down.isEmpty()
+          && !hasNoCommittedData()
+          && view.atMillis() - group.sinceMillis() >= OUTAGE_MILLIS) {
         remedy += ", or if that data is lost for good, see flotilla recover";
         commands.add(recover);
       }
-      add(group, Phrase.plain(group.answeringVoters()), remedy, commands, Runbook.NO_LEADER);
+      add(
+          group,
+          Phrase.plain(group.describeReachableVoters()),
+          remedy,
+          commands,
+          Runbook.NO_LEADER);
     }
 
     /**
      * Returns whether some node responds, but no node has a committed entry that a recovery could
      * start from.
      */
-    private boolean isEmpty() {
+    private boolean hasNoCommittedData() {
       return view.nodes().stream().anyMatch(Node::answers)
           && view.nodes().stream()
               .flatMap(node -> node.status().getReplicasList().stream())
@@ -335,10 +344,10 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
      * Returns a remedy such as {@code start n2 or n4}. The remedy for a failed replica is to
      * restart its node.
      */
-    private static String start(List<Member> stopped, int needed) {
+    private static String startRemedy(List<Member> stopped, int needed) {
       if (needed > 1 && needed < stopped.size()) {
         List<String> all = stopped.stream().map(member -> member.node().name()).toList();
-        return "start " + needed + " of " + list(all, "and");
+        return "start " + needed + " of " + formatList(all, "and");
       }
       List<String> names = new ArrayList<>();
       String verb = "";
@@ -347,13 +356,13 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
         names.add((next.equals(verb) ? "" : next) + member.node().name());
         verb = next;
       }
-      return list(names, needed == 1 ? "or" : "and");
+      return formatList(names, needed == 1 ? "or" : "and");
     }
 
     private void examine(Node node) {
-      Optional<Finding> sick = health.of(node);
+      Optional<Finding> healthFinding = health.of(node);
       if (!node.answers()) {
-        sick.ifPresentOrElse(findings::add, () -> examineUnreachable(node));
+        healthFinding.ifPresentOrElse(findings::add, () -> examineUnreachable(node));
         return;
       }
       boolean leads =
@@ -365,10 +374,10 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
             node,
             List.of(),
             Phrase.of("{its disk is|their disks are} full"),
-            new Phrase(FREE_SPACE, "free space outside the nodes' folders"),
+            new Phrase(FREE_SPACE_REMEDY, "free space outside the nodes' folders"),
             Runbook.DISK_FULL);
       }
-      sick.ifPresent(findings::add);
+      healthFinding.ifPresent(findings::add);
     }
 
     private void examineUnreachable(Node node) {
@@ -376,13 +385,14 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
           view.groups().stream()
               .filter(group -> group.member(node.id()).map(Member::voter).orElse(false))
               .toList();
-      if (groups.isEmpty() || named.contains(node.id())) {
+      if (groups.isEmpty() || reportedNodes.contains(node.id())) {
         return;
       }
       // Right after a crash, the leader's last contact with the node is still recent.
       boolean isRecent =
-          node.status().getNode() != 0 && view.atMillis() - node.sinceMillis() < RECENT_MILLIS;
-      if (!isRecent && groups.stream().anyMatch(group -> isHeard(group, node))) {
+          node.status().getNode() != 0
+              && view.atMillis() - node.sinceMillis() < RECENT_FAILURE_MILLIS;
+      if (!isRecent && groups.stream().anyMatch(group -> isReachableByLeader(group, node))) {
         add(
             node,
             names(groups),
@@ -394,12 +404,12 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
       }
       List<String> endangered =
           groups.stream()
-              .filter(group -> group.takesWrites() && !canLoseOne(group))
+              .filter(group -> group.acceptsWrites() && !toleratesVoterLoss(group))
               .map(Group::name)
               .toList();
       String next =
-          endangered.isEmpty() ? "" : ", and the next loss stops " + list(endangered, "and");
-      addDown(node.name(), names(groups), node.problem() + next, silentSince(node, groups));
+          endangered.isEmpty() ? "" : ", and the next loss stops " + formatList(endangered, "and");
+      addDown(node.name(), names(groups), node.problem() + next, unreachableSince(node, groups));
     }
 
     /**
@@ -436,7 +446,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
     }
 
     /** Returns the earlier of a leader's last contact with the node and the first failed poll. */
-    private long silentSince(Node node, List<Group> groups) {
+    private long unreachableSince(Node node, List<Group> groups) {
       return groups.stream()
           .flatMap(group -> group.member(node.id()).stream())
           .map(Member::sinceContactMillis)
@@ -445,11 +455,11 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
           .reduce(node.sinceMillis(), Math::min);
     }
 
-    private static boolean isHeard(Group group, Node node) {
-      return group.member(node.id()).map(Member::isHeardByLeader).orElse(false);
+    private static boolean isReachableByLeader(Group group, Node node) {
+      return group.member(node.id()).map(Member::isReachableByLeaderOnly).orElse(false);
     }
 
-    private static boolean canLoseOne(Group group) {
+    private static boolean toleratesVoterLoss(Group group) {
       int voters = group.voters().size();
       return voters - group.missingVoters().size() - 1 > voters / 2;
     }
@@ -472,7 +482,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
               Phrase.of("{it has lost its|they have lost their} data of ").then(group.name()),
               Phrase.of("wait until the leader has sent {it|the data} again"),
               Runbook.FOLLOWER_SILENT);
-        } else if (lag != null && lag >= FAR_BEHIND && member.node().answers()) {
+        } else if (lag != null && lag >= LAG_THRESHOLD_ENTRIES && member.node().answers()) {
           add(
               member.node(),
               List.of(group.name()),

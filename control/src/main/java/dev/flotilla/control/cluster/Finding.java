@@ -46,9 +46,9 @@ public record Finding(
         severity,
         groups,
         subjects,
-        cause.one(),
-        remedy.one(),
-        cause.several() + "; " + remedy.several(),
+        cause.singular(),
+        remedy.singular(),
+        cause.plural() + "; " + remedy.plural(),
         commands,
         runbook,
         sinceMillis);
@@ -56,7 +56,7 @@ public record Finding(
 
   /** Returns the finding as one line, such as {@code g1: 1 of 3 voters answers; start n2 or n4}. */
   public String text() {
-    return Diagnosis.list(subjects, "and")
+    return Diagnosis.formatList(subjects, "and")
         + ": "
         + (subjects.size() > 1 ? ofSeveral : cause + "; " + remedy);
   }

@@ -25,15 +25,18 @@ public record GroupLocks(String group, long locks, long decisions, long oldestLo
    * Returns an entry for each group whose leader reports locks or decisions, ordered by lock age,
    * oldest first.
    */
-  public static List<GroupLocks> in(ClusterView view) {
+  public static List<GroupLocks> listFrom(ClusterView view) {
     List<GroupLocks> found = new ArrayList<>();
     for (Group group : view.groups()) {
       Member leader = group.leader();
-      ReplicaStatus of = leader == null ? ReplicaStatus.getDefaultInstance() : leader.replica();
-      if (of.getLocks() > 0 || of.getDecisions() > 0) {
+      ReplicaStatus status = leader == null ? ReplicaStatus.getDefaultInstance() : leader.replica();
+      if (status.getLocks() > 0 || status.getDecisions() > 0) {
         found.add(
             new GroupLocks(
-                group.name(), of.getLocks(), of.getDecisions(), of.getOldestLockMillis()));
+                group.name(),
+                status.getLocks(),
+                status.getDecisions(),
+                status.getOldestLockMillis()));
       }
     }
     found.sort(Comparator.comparingLong(GroupLocks::oldestLockMillis).reversed());

@@ -1,6 +1,6 @@
 package dev.flotilla.control.cluster;
 
-import dev.flotilla.net.AddressedChannels;
+import dev.flotilla.net.ChannelCache;
 import dev.flotilla.net.Network;
 import dev.flotilla.proto.admin.v1.AdminGrpc;
 import dev.flotilla.proto.admin.v1.AdminGrpc.AdminStub;
@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A gRPC client of the nodes' admin services, which connects to each node on first use. */
 public final class GrpcClusterAdmin implements ClusterAdmin, AutoCloseable {
-  private final AddressedChannels channels;
+  private final ChannelCache channels;
   private final Program caller;
 
   public GrpcClusterAdmin(Network network) {
@@ -46,7 +46,7 @@ public final class GrpcClusterAdmin implements ClusterAdmin, AutoCloseable {
    */
   public GrpcClusterAdmin(Network network, boolean balancer) {
     String version = GrpcClusterAdmin.class.getPackage().getImplementationVersion();
-    this.channels = new AddressedChannels(network);
+    this.channels = new ChannelCache(network);
     this.caller =
         Program.newBuilder()
             .setVersion(version == null ? "development" : version)
@@ -58,12 +58,16 @@ public final class GrpcClusterAdmin implements ClusterAdmin, AutoCloseable {
   @Override
   public CompletableFuture<NodeAnswer> status(
       String address, StatusRequest request, Deadline deadline) {
-    StatusRequest named =
+    StatusRequest requestWithCaller =
         request.toBuilder()
             .setCaller(caller)
             .addAllFailingTasks(caller.getBalancer() ? Tasks.PROCESS.failing() : List.of())
             .build();
-    return call(address, deadline, new Call<NodeStatus>(), (stub, call) -> stub.status(named, call))
+    return call(
+            address,
+            deadline,
+            new Call<NodeStatus>(),
+            (stub, call) -> stub.status(requestWithCaller, call))
         .thenApply(call ->
             call.last != null
                 ? new NodeAnswer.Answered(call.last)
@@ -122,7 +126,7 @@ public final class GrpcClusterAdmin implements ClusterAdmin, AutoCloseable {
             deadline,
             new Call<BootstrapReply>(),
             (stub, call) -> stub.bootstrap(request, call))
-        .thenApply(Call::refusal);
+        .thenApply(Call::failureReason);
   }
 
   /**
@@ -139,14 +143,14 @@ public final class GrpcClusterAdmin implements ClusterAdmin, AutoCloseable {
             deadline,
             new Call<RaiseFormatReply>(),
             (stub, call) -> stub.raiseFormat(request, call))
-        .thenApply(Call::refusal);
+        .thenApply(Call::failureReason);
   }
 
   /** Starts the call. The future completes normally when the call ends, even if the call failed. */
   private <T> CompletableFuture<Call<T>> call(
       String address, Deadline deadline, Call<T> call, BiConsumer<AdminStub, Call<T>> method) {
     try {
-      method.accept(AdminGrpc.newStub(channels.to(address)).withDeadline(deadline), call);
+      method.accept(AdminGrpc.newStub(channels.channelTo(address)).withDeadline(deadline), call);
     } catch (StatusException e) {
       call.onError(e);
     }
@@ -189,12 +193,12 @@ public final class GrpcClusterAdmin implements ClusterAdmin, AutoCloseable {
     }
 
     /** Returns why the call failed, or empty if the node replied. */
-    Optional<String> refusal() {
+    Optional<String> failureReason() {
       if (last != null) {
         return Optional.empty();
       }
-      boolean explained = isDenied() || status.getCode() == Status.Code.INTERNAL;
-      return Optional.of(explained ? description() : problem());
+      boolean hasDescription = isDenied() || status.getCode() == Status.Code.INTERNAL;
+      return Optional.of(hasDescription ? description() : problem());
     }
 
     /** Returns a short description of why no message was received. */

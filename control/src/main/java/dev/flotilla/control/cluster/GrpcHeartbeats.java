@@ -60,7 +60,7 @@ public final class GrpcHeartbeats implements HeartbeatCalls, AutoCloseable {
     final ManagedChannel channel;
     private final Retransmissions retransmissions = new Retransmissions();
     private final StreamObserver<LinkHeartbeat> heartbeats;
-    private volatile CompletableFuture<Boolean> answer = new CompletableFuture<>();
+    private volatile CompletableFuture<Boolean> pendingReply = new CompletableFuture<>();
     private volatile boolean ended;
 
     Connection(String address) {
@@ -73,7 +73,7 @@ public final class GrpcHeartbeats implements HeartbeatCalls, AutoCloseable {
 
     CompletableFuture<Boolean> send(LinkHeartbeat heartbeat) {
       CompletableFuture<Boolean> next = new CompletableFuture<>();
-      answer = next;
+      pendingReply = next;
       if (ended) {
         onCompleted();
       } else {
@@ -84,7 +84,7 @@ public final class GrpcHeartbeats implements HeartbeatCalls, AutoCloseable {
 
     @Override
     public void onNext(LinkHeartbeatReply reply) {
-      answer.complete(retransmissions.takeNew() > 0);
+      pendingReply.complete(retransmissions.countSinceLastCall() > 0);
     }
 
     @Override
@@ -95,7 +95,7 @@ public final class GrpcHeartbeats implements HeartbeatCalls, AutoCloseable {
     @Override
     public void onCompleted() {
       ended = true;
-      answer.completeExceptionally(Status.UNAVAILABLE.asException());
+      pendingReply.completeExceptionally(Status.UNAVAILABLE.asException());
     }
   }
 }

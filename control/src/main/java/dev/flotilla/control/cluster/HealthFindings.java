@@ -20,7 +20,7 @@ final class HealthFindings {
   /**
    * The uptime below which slowness is not reported, because a process is slow while it warms up.
    */
-  private static final long WARM_MILLIS = 30_000;
+  private static final long WARM_UP_MILLIS = 30_000;
 
   /**
    * The maximum age of a follower's last contact that shows its leader to be alive. It is shorter
@@ -28,15 +28,15 @@ final class HealthFindings {
    */
   private static final long LEADER_CONTACT_MILLIS = 300;
 
-  private static final Phrase CPU =
+  private static final Phrase CPU_REMEDY =
       Phrase.plain("look for a CPU limit, swapping or other busy programs");
-  private static final Phrase DISK = Phrase.of("see what else uses the {disk|disks}");
+  private static final Phrase DISK_REMEDY = Phrase.of("see what else uses the {disk|disks}");
 
   /**
    * The prefixes of the reasons that {@link Scores} produces, with their plural forms. Reasons
    * arrive as plain text, possibly from other releases.
    */
-  private static final List<Phrase> REASONS =
+  private static final List<Phrase> REASON_PREFIXES =
       List.of(
           Phrase.of("no balancer reaches {it|them}"),
           Phrase.of("garbage collection pauses {it|them}"),
@@ -61,10 +61,10 @@ final class HealthFindings {
   /** Returns the node's health problem, or empty if the node is healthy or not running. */
   Optional<Finding> of(Node node) {
     HealthSummary summary = health.get(node.id());
-    boolean isWarm = node.status().getUptimeMillis() >= WARM_MILLIS;
+    boolean isWarm = node.status().getUptimeMillis() >= WARM_UP_MILLIS;
     if (summary != null
         && (summary.state().equals("degraded")
-            || summary.suffers(Symptom.SYMPTOM_NO_BALANCER)
+            || summary.hasSymptom(Symptom.SYMPTOM_NO_BALANCER)
             || (summary.state().equals("slow") && isWarm))) {
       String state = summary.state().equals("degraded") ? "degraded: " : "";
       return Optional.of(
@@ -75,55 +75,56 @@ final class HealthFindings {
               Runbook.NODE_DEGRADED,
               summary.sinceMillis()));
     }
-    return node.answers() ? withoutComparison(node, isWarm) : Optional.empty();
+    return node.answers() ? checkAbsoluteThresholds(node, isWarm) : Optional.empty();
   }
 
   private static Phrase reason(String text) {
-    return text.startsWith(RECOVERING.one())
-        ? RECOVERING.then(symptom(text.substring(RECOVERING.one().length())))
+    return text.startsWith(RECOVERING.singular())
+        ? RECOVERING.then(symptom(text.substring(RECOVERING.singular().length())))
         : symptom(text);
   }
 
   private static Phrase symptom(String text) {
-    String several =
-        REASONS.stream()
-            .filter(start -> text.startsWith(start.one()))
+    String plural =
+        REASON_PREFIXES.stream()
+            .filter(prefix -> text.startsWith(prefix.singular()))
             .findFirst()
-            .map(start -> start.several() + text.substring(start.one().length()))
+            .map(prefix -> prefix.plural() + text.substring(prefix.singular().length()))
             .orElse(text);
-    return new Phrase(text, several.replace(" of its heartbeats", " of their heartbeats"));
+    return new Phrase(text, plural.replace(" of its heartbeats", " of their heartbeats"));
   }
 
   /**
    * Checks the node against absolute thresholds. Health scores compare nodes with each other, so
    * they miss a problem that affects all nodes equally.
    */
-  private static Optional<Finding> withoutComparison(Node node, boolean isWarm) {
+  private static Optional<Finding> checkAbsoluteThresholds(Node node, boolean isWarm) {
     NodeStatus status = node.status();
     if (status.getHealth().getPausedShare() >= Scores.PAUSED_FLOOR) {
       Phrase cause = Phrase.plain("Flotilla is often paused there or gets no CPU");
-      return Optional.of(finding(node, cause, CPU, Runbook.NODE_DEGRADED, 0)).filter(_ -> isWarm);
+      return Optional.of(finding(node, cause, CPU_REMEDY, Runbook.NODE_DEGRADED, 0))
+          .filter(_ -> isWarm);
     }
     // Prefer the health report's percentile, which covers the same window as the pauses checked
     // above. The percentile in the node status also reflects earlier pauses.
     long fsync =
         status.hasHealth() ? status.getHealth().getFsyncP99Micros() : status.getFsyncP99Micros();
     Phrase cause = Phrase.plain("one fsync in a hundred takes more than 100 ms");
-    return Optional.of(finding(node, cause, DISK, Runbook.SLOW_FSYNC, 0))
+    return Optional.of(finding(node, cause, DISK_REMEDY, Runbook.SLOW_FSYNC, 0))
         .filter(_ -> fsync > Diagnosis.SLOW_FSYNC_MICROS);
   }
 
   private static Phrase remedy(Node node, HealthSummary summary) {
     for (Symptom symptom : Symptom.values()) {
-      if (summary.suffers(symptom)) {
+      if (summary.hasSymptom(symptom)) {
         return switch (symptom) {
           case SYMPTOM_NO_BALANCER ->
               Phrase.plain("check the network from the balancers to " + node.address());
           case SYMPTOM_PACKET_LOSS, SYMPTOM_LATE_HEARTBEATS ->
               Phrase.of("check the network of {its machine|their machines}");
           case SYMPTOM_GC_PAUSES -> Phrase.of("give {it a larger heap|them larger heaps}");
-          case SYMPTOM_SLOW_FSYNC -> DISK;
-          default -> CPU;
+          case SYMPTOM_SLOW_FSYNC -> DISK_REMEDY;
+          default -> CPU_REMEDY;
         };
       }
     }
@@ -134,7 +135,7 @@ final class HealthFindings {
    * Returns the group's leader if it is unreachable from this process but still in contact with its
    * followers.
    */
-  Optional<Node> hiddenLeader(Group group) {
+  Optional<Node> unreachableLiveLeader(Group group) {
     return group.members().stream()
         .filter(member -> member.node().answers() && member.replica().getTerm() == group.term())
         .map(ClusterView.Member::replica)
@@ -142,16 +143,16 @@ final class HealthFindings {
             view.node(replica.getLeader()).stream()
                 .filter(leader -> leader.id() != 0 && !leader.answers())
                 .filter(leader ->
-                    lacksBalancers(leader)
+                    isIsolatedFromBalancers(leader)
                         || (!leader.problem().equals("down")
                             && replica.hasSinceLeaderContactMillis()
                             && replica.getSinceLeaderContactMillis() < LEADER_CONTACT_MILLIS)))
         .findFirst();
   }
 
-  boolean lacksBalancers(Node node) {
+  boolean isIsolatedFromBalancers(Node node) {
     HealthSummary summary = health.get(node.id());
-    return summary != null && summary.suffers(Symptom.SYMPTOM_NO_BALANCER);
+    return summary != null && summary.hasSymptom(Symptom.SYMPTOM_NO_BALANCER);
   }
 
   private static Finding finding(

@@ -33,23 +33,24 @@ public record HotSlot(String group, int slot, double share, long requestsPerSeco
    * count operations before batching or caching hides them, and a group's leader also sees the
    * clients that bypass the balancers.
    */
-  public static List<HotSlot> in(ClusterView view) {
-    List<HotSlotReport> ofBalancers =
+  public static List<HotSlot> listFrom(ClusterView view) {
+    List<HotSlotReport> balancerReports =
         view.nodes().stream()
             .filter(ClusterView.Node::answers)
             .flatMap(node -> node.status().getHealth().getHotSlotsOfBalancersList().stream())
             .toList();
     return view.groups().stream()
-        .flatMap(group -> in(group, ofBalancers).stream())
+        .flatMap(group -> listFrom(group, balancerReports).stream())
         .sorted(Comparator.comparingLong(HotSlot::requestsPerSecond).reversed())
         .toList();
   }
 
-  private static Optional<HotSlot> in(ClusterView.Group group, List<HotSlotReport> ofBalancers) {
+  private static Optional<HotSlot> listFrom(
+      ClusterView.Group group, List<HotSlotReport> balancerReports) {
     ClusterView.Member leader = group.leader();
-    List<HotSlotReport> ofLeader =
+    List<HotSlotReport> leaderReports =
         leader == null ? List.of() : leader.node().status().getHealth().getHotSlotsList();
-    return Stream.concat(ofBalancers.stream(), ofLeader.stream())
+    return Stream.concat(balancerReports.stream(), leaderReports.stream())
         .filter(hot -> hot.getGroup() == group.id())
         .map(hot ->
             new HotSlot(

@@ -33,11 +33,11 @@ public final class LayoutRefresh implements AutoCloseable {
   private final Network network;
   private final Consumer<ClusterLayout> listener;
   private final RouterEnvironment environment;
-  private final PeriodicTask asking;
+  private final PeriodicTask pollTask;
 
   // These fields need no lock: only one request is in flight at a time, and only its callback uses
   // them.
-  private int asked;
+  private int pollCount;
   private long pauseNanos = FIRST_PAUSE_NANOS;
   private volatile boolean closed;
 
@@ -68,21 +68,21 @@ public final class LayoutRefresh implements AutoCloseable {
     this.seeds = List.copyOf(seeds);
     this.network = network;
     this.environment = environment;
-    this.asking = environment.task("layout-refresh");
+    this.pollTask = environment.task("layout-refresh");
     // The metadata group usually delivers the layout before this first poll.
-    environment.timer().after(pauseNanos, this::ask);
+    environment.timer().after(pauseNanos, this::poll);
   }
 
-  private void ask() {
+  private void poll() {
     if (!closed) {
       var _ =
-          asking
-              .start(this::askNext)
-              .whenComplete((_, _) -> environment.timer().after(nextPauseNanos(), this::ask));
+          pollTask
+              .start(this::pollNextNode)
+              .whenComplete((_, _) -> environment.timer().after(nextPauseNanos(), this::poll));
     }
   }
 
-  private CompletableFuture<?> askNext() {
+  private CompletableFuture<?> pollNextNode() {
     List<String> addresses =
         Stream.concat(
                 seeds.stream(),
@@ -92,13 +92,13 @@ public final class LayoutRefresh implements AutoCloseable {
             .filter(address -> !address.isEmpty())
             .distinct()
             .toList();
-    String address = addresses.get(Math.floorMod(asked++, addresses.size()));
+    String address = addresses.get(Math.floorMod(pollCount++, addresses.size()));
     // An unreachable node does not count as a failure of this task, and the cluster status reports
     // it anyway.
     return CompletableFuture.completedFuture(address)
-        .thenCompose(node -> layoutOf(node, network, TIMEOUT))
+        .thenCompose(node -> fetchLayout(node, network, TIMEOUT))
         .handle((answer, _) -> Optional.ofNullable(answer))
-        .thenAccept(answer -> answer.ifPresent(this::learn));
+        .thenAccept(answer -> answer.ifPresent(this::onLayout));
   }
 
   /**
@@ -107,32 +107,32 @@ public final class LayoutRefresh implements AutoCloseable {
    * know.
    */
   private long nextPauseNanos() {
-    boolean lacksMeta =
+    boolean metaLeaderUnknown =
         router.groups().stream().anyMatch(group -> group.isMeta() && group.leader() == null);
-    return lacksMeta ? Math.min(pauseNanos, SEARCH_PAUSE_NANOS) : pauseNanos;
+    return metaLeaderUnknown ? Math.min(pauseNanos, SEARCH_PAUSE_NANOS) : pauseNanos;
   }
 
   /** Fetches the layout from one node, or fails with a {@code DiscoveryException}. */
-  public static CompletableFuture<ClusterLayout> layoutOf(
+  public static CompletableFuture<ClusterLayout> fetchLayout(
       String address, Network network, Duration timeout) {
     try (LayoutSources sources = new LayoutSources(List.of(address), network, null)) {
-      return sources.all().getFirst().ask(timeout);
+      return sources.all().getFirst().fetch(timeout);
     }
   }
 
-  private void learn(ClusterLayout answer) {
+  private void onLayout(ClusterLayout answer) {
     if (answer.getClusterId().equals(router.layout().clusterId())) {
-      teach(router, answer);
+      updateRouter(router, answer);
       listener.accept(answer);
-      boolean everyNodeWasAsked = asked >= seeds.size();
-      if (everyNodeWasAsked || router.layout().level() >= Levels.V0_2) {
+      boolean allSeedsPolled = pollCount >= seeds.size();
+      if (allSeedsPolled || router.layout().level() >= Levels.V0_2) {
         pauseNanos = MAX_PAUSE_NANOS;
       }
     }
   }
 
   /** Passes a possibly stale layout to a router, which keeps any newer information that it has. */
-  public static void teach(Router router, ClusterLayout layout) {
+  public static void updateRouter(Router router, ClusterLayout layout) {
     Layout known = router.layout();
     if (layout.getEpoch() > known.slots().epoch() || layout.getLevel().getLevel() > known.level()) {
       router.learn(Layout.of(layout));
@@ -143,6 +143,6 @@ public final class LayoutRefresh implements AutoCloseable {
   @Override
   public void close() {
     closed = true;
-    asking.close();
+    pollTask.close();
   }
 }

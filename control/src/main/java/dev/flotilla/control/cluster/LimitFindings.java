@@ -27,7 +27,7 @@ final class LimitFindings {
         "%s%s exceeded a limit at %s in the last %s minutes%s"
             .formatted(
                 refusal.getCommand().toUpperCase(Locale.ROOT).replace('|', ' '),
-                onKey(refusal),
+                describeKey(refusal),
                 refusal.getBalancer(),
                 RecentRefusals.RETENTION_MINUTES,
                 refusal.getError().isEmpty() ? "" : " (" + refusal.getError() + ")");
@@ -53,7 +53,7 @@ final class LimitFindings {
     };
   }
 
-  private static String onKey(LimitRefusal refusal) {
+  private static String describeKey(LimitRefusal refusal) {
     if (!refusal.hasKey()) {
       return " on a key that you may not read";
     }

@@ -36,13 +36,13 @@ final class MaintenanceFindings {
    */
   private static final int CATCH_UP_FACTOR = 8;
 
-  private static final int STURDY_VOTERS = 3;
+  private static final int MIN_FAULT_TOLERANT_VOTERS = 3;
 
   /**
    * The time without leader contact after which a learner counts as stuck. A leader normally
    * contacts a learner many times per second.
    */
-  private static final long SILENT_MILLIS = 10_000;
+  private static final long STUCK_LEARNER_MILLIS = 10_000;
 
   private static final Phrase CATCHING_UP =
       Phrase.of("{it is|they are} catching up, and will then vote");
@@ -56,7 +56,7 @@ final class MaintenanceFindings {
 
   static List<Finding> of(ClusterView view) {
     MaintenanceFindings all = new MaintenanceFindings(view);
-    all.examineMargins();
+    all.examineFaultTolerance();
     view.groups().forEach(all::examineTime);
     view.backup().ifPresent(backup -> backup.getTargetsList().forEach(all::examine));
     view.nodes().stream().filter(Node::answers).forEach(all::examineTasks);
@@ -71,41 +71,44 @@ final class MaintenanceFindings {
    * Returns whether the finding only reports nodes that are catching up and need no intervention.
    */
   static boolean isCatchUp(Finding finding) {
-    return finding.cause().equals(CATCHING_UP.one());
+    return finding.cause().equals(CATCHING_UP.singular());
   }
 
   /**
    * Reports groups that would not survive the loss of one node, machine or zone. If no group would
    * survive it, the setup is assumed to be intentional, as on a laptop.
    */
-  private void examineMargins() {
+  private void examineFaultTolerance() {
     List<Group> groups =
         view.groups().stream()
-            .filter(group -> !group.voters().isEmpty() && !view.isFounding(group))
+            .filter(group -> !group.voters().isEmpty() && !view.isBootstrapping(group))
             .toList();
-    List<Group> sturdy =
-        groups.stream().filter(group -> group.voters().size() >= STURDY_VOTERS).toList();
+    List<Group> faultTolerant =
+        groups.stream()
+            .filter(group -> group.voters().size() >= MIN_FAULT_TOLERANT_VOTERS)
+            .toList();
     for (Group group : groups) {
-      if (group.voters().size() < STURDY_VOTERS && !sturdy.isEmpty()) {
+      if (group.voters().size() < MIN_FAULT_TOLERANT_VOTERS && !faultTolerant.isEmpty()) {
         examineFewVoters(group);
       }
     }
-    examinePlaces(sturdy, "on the machine ", "machines", node -> host(node.address()));
+    examineFailureDomains(
+        faultTolerant, "on the machine ", "machines", node -> host(node.address()));
     if (view.sites().isEmpty()) {
-      examinePlaces(sturdy, "in the zone ", "zones", this::zoneOf);
+      examineFailureDomains(faultTolerant, "in the zone ", "zones", this::zoneOf);
     }
   }
 
   private void examineFewVoters(Group group) {
     int voters = group.voters().size();
-    List<Member> coming = comingVoters(group);
+    List<Member> pending = pendingVoters(group);
     List<String> stuck =
-        coming.stream()
+        pending.stream()
             .filter(MaintenanceFindings::isStuck)
             .map(each -> each.node().name())
             .toList();
-    if (voters + coming.size() - stuck.size() >= STURDY_VOTERS) {
-      for (Member member : coming) {
+    if (voters + pending.size() - stuck.size() >= MIN_FAULT_TOLERANT_VOTERS) {
+      for (Member member : pending) {
         if (!isStuck(member)) {
           findings.add(
               new Finding(
@@ -121,18 +124,18 @@ final class MaintenanceFindings {
       }
       return;
     }
-    String first =
+    String remedyPrefix =
         stuck.isEmpty()
             ? ""
             : "see why "
-                + Diagnosis.list(stuck, "and")
+                + Diagnosis.formatList(stuck, "and")
                 + (stuck.size() == 1 ? " does" : " do")
                 + " not catch up, or ";
     add(
         group,
-        Phrase.plain("with " + count(voters, "voter"))
+        Phrase.plain("with " + formatCount(voters, "voter"))
             .then(Phrase.of(" {it survives|each they survive} the loss of no node")),
-        Phrase.plain(first).then(Phrase.of("add voters until {it|each} has three")),
+        Phrase.plain(remedyPrefix).then(Phrase.of("add voters until {it|each} has three")),
         Runbook.GROUP_FRAGILE);
   }
 
@@ -140,7 +143,7 @@ final class MaintenanceFindings {
    * Returns the learners that will become additional voters once they have caught up. A leader
    * demotes a voter that has lost its data to such a learner.
    */
-  private static List<Member> comingVoters(Group group) {
+  private static List<Member> pendingVoters(Group group) {
     return group.members().stream()
         .map(Member::replica)
         .max(Comparator.comparingLong(ReplicaStatus::getMembershipIndex))
@@ -157,37 +160,37 @@ final class MaintenanceFindings {
     return !learner.node().answers()
         || learner.state() == State.FAILED
         || learner.node().status().getDiskFull()
-        || (sinceContact != null && sinceContact >= SILENT_MILLIS);
+        || (sinceContact != null && sinceContact >= STUCK_LEARNER_MILLIS);
   }
 
   /**
    * Reports groups whose voters are all in one failure domain.
    *
-   * @param placeOf returns a node's failure domain, or an empty string if it is unknown
+   * @param domainOf returns a node's failure domain, or an empty string if it is unknown
    */
-  private void examinePlaces(
-      List<Group> groups, String where, String plural, Function<Node, String> placeOf) {
-    Function<Group, List<String>> places =
-        group -> group.voters().stream().map(Member::node).map(placeOf).toList();
-    if (groups.stream().map(places).noneMatch(MaintenanceFindings::survivesAnyLoss)) {
+  private void examineFailureDomains(
+      List<Group> groups, String where, String plural, Function<Node, String> domainOf) {
+    Function<Group, List<String>> domains =
+        group -> group.voters().stream().map(Member::node).map(domainOf).toList();
+    if (groups.stream().map(domains).noneMatch(MaintenanceFindings::survivesAnyLoss)) {
       return;
     }
     for (Group group : groups) {
-      List<String> own = places.apply(group).stream().distinct().toList();
-      if (own.size() == 1 && !own.getFirst().isEmpty()) {
+      List<String> distinctDomains = domains.apply(group).stream().distinct().toList();
+      if (distinctDomains.size() == 1 && !distinctDomains.getFirst().isEmpty()) {
         add(
             group,
-            Phrase.of("all {its|their} voters are ").then(where + own.getFirst()),
+            Phrase.of("all {its|their} voters are ").then(where + distinctDomains.getFirst()),
             Phrase.of("move two {of them|voters of each} to other ").then(plural),
             Runbook.GROUP_FRAGILE);
       }
     }
   }
 
-  private static boolean survivesAnyLoss(List<String> places) {
-    return !places.contains("")
-        && places.stream()
-            .allMatch(place -> 2 * Collections.frequency(places, place) < places.size());
+  private static boolean survivesAnyLoss(List<String> domains) {
+    return !domains.contains("")
+        && domains.stream()
+            .allMatch(domain -> 2 * Collections.frequency(domains, domain) < domains.size());
   }
 
   private String zoneOf(Node node) {
@@ -213,11 +216,11 @@ final class MaintenanceFindings {
           group,
           Phrase.of(
               "{its|their} time is "
-                  + about(aheadMillis)
+                  + formatRoughDuration(aheadMillis)
                   + " ahead of {its|their} nodes' clocks, so keys expire late"),
           Phrase.plain(
               "check the clocks; if they are right, that ends by itself in "
-                  + about(CATCH_UP_FACTOR * aheadMillis)),
+                  + formatRoughDuration(CATCH_UP_FACTOR * aheadMillis)),
           Runbook.TIME_AHEAD);
     }
   }
@@ -233,7 +236,7 @@ final class MaintenanceFindings {
           target.hasRestorableAgeMillis()
               ? Phrase.of(
                       "{its newest restorable point is|their newest restorable points are} more than ")
-                  .then(about(target.getLimitMillis()) + " old")
+                  .then(formatRoughDuration(target.getLimitMillis()) + " old")
               : Phrase.of("{it has|they have} no backup that can be restored"),
           Phrase.of(
               (target.getContinuous() ? "see to flotilla backup run" : "take a backup")
@@ -266,7 +269,7 @@ final class MaintenanceFindings {
    * Formats a duration coarsely, so that the findings of several groups can be merged and their
    * text does not change every second.
    */
-  private static String about(long millis) {
+  private static String formatRoughDuration(long millis) {
     long seconds = Math.round(millis / 1e3);
     long minutes = Math.round(seconds / 60.0);
     long hours = Math.round(minutes / 60.0);
@@ -279,7 +282,7 @@ final class MaintenanceFindings {
     return seconds >= 120 ? minutes + " min" : seconds + " s";
   }
 
-  private static String count(int number, String noun) {
+  private static String formatCount(int number, String noun) {
     return number + " " + noun + (number == 1 ? "" : "s");
   }
 

@@ -3,7 +3,7 @@ package dev.flotilla.control.cluster;
 import java.util.regex.Pattern;
 
 /** A fragment of a {@link Finding}'s text, in its singular and plural forms. */
-record Phrase(String one, String several) {
+record Phrase(String singular, String plural) {
   private static final Pattern CHOICE = Pattern.compile("\\{([^|]*)\\|([^}]*)}");
 
   /**
@@ -28,6 +28,6 @@ record Phrase(String one, String several) {
   }
 
   Phrase then(Phrase next) {
-    return new Phrase(one + next.one, several + next.several);
+    return new Phrase(singular + next.singular, plural + next.plural);
   }
 }

@@ -44,7 +44,7 @@ final class QuotaFindings {
       }
     }
     if (!view.quotas().isEmpty()
-        && view.groups().stream().anyMatch(group -> group.isMeta() && !group.takesWrites())) {
+        && view.groups().stream().anyMatch(group -> group.isMeta() && !group.acceptsWrites())) {
       findings.add(
           warning(
               "the quotas",

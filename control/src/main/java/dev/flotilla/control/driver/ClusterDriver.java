@@ -10,7 +10,7 @@ import dev.flotilla.control.move.Mover;
 import dev.flotilla.control.planner.PlacementSettings;
 import dev.flotilla.control.planner.Plan;
 import dev.flotilla.control.planner.Planner;
-import dev.flotilla.control.quota.QuotaKeeper;
+import dev.flotilla.control.quota.QuotaEnforcer;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateChange;
 import dev.flotilla.control.state.StateKeys;
@@ -45,7 +45,7 @@ public final class ClusterDriver implements AutoCloseable {
    */
   private static final long ROUND_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-  private final SerialPorts ports;
+  private final SerialCallbacks callbacks;
   private final StateStore store;
   private final RouterEnvironment environment;
   private final LongSupplier wallMillis;
@@ -55,11 +55,11 @@ public final class ClusterDriver implements AutoCloseable {
   private final ReplicaMoves replicas;
   private final HealthMonitor health;
   private final Mover mover;
-  private final QuotaKeeper quotas;
+  private final QuotaEnforcer quotas;
   private final LimitRaiser limits;
 
   private @Nullable ClusterState state;
-  private boolean assessed;
+  private boolean healthAssessed;
   private boolean scheduled;
   private boolean writing;
 
@@ -76,26 +76,26 @@ public final class ClusterDriver implements AutoCloseable {
       Executor serial,
       MoveOptions moves,
       PlacementOptions placement) {
-    this.ports = new SerialPorts(serial);
-    this.store = ports.wrap(store);
-    this.environment = ports.wrap(environment);
+    this.callbacks = new SerialCallbacks(serial);
+    this.store = callbacks.wrap(store);
+    this.environment = callbacks.wrap(environment);
     this.wallMillis = moves.wallMillis();
     this.placement = placement;
-    this.replicas = new ReplicaMoves(ports.wrap(nodes));
-    this.mover = new Mover(this.store, ports.wrap(groups), this.environment, moves);
-    this.quotas = new QuotaKeeper(this.store, ports.wrap(groups), this.environment);
+    this.replicas = new ReplicaMoves(callbacks.wrap(nodes));
+    this.mover = new Mover(this.store, callbacks.wrap(groups), this.environment, moves);
+    this.quotas = new QuotaEnforcer(this.store, callbacks.wrap(groups), this.environment);
     this.groups = new GroupLifecycle(quotas);
-    this.limits = new LimitRaiser(ports.wrap(groups));
+    this.limits = new LimitRaiser(callbacks.wrap(groups));
     this.health =
         new HealthMonitor(
             this.store,
-            ports.wrap(nodes),
+            callbacks.wrap(nodes),
             this.environment,
             wallMillis,
             known -> PlacementSettings.of(known.placement()).applyTo(placement.health()),
             () -> {
-              assessed = true;
-              round();
+              healthAssessed = true;
+              reconcile();
             });
   }
 
@@ -103,7 +103,7 @@ public final class ClusterDriver implements AutoCloseable {
    * Receives each version of the cluster state that the node sees. May be called from any thread.
    */
   public void update(ClusterState next) {
-    ports.execute(() -> {
+    callbacks.execute(() -> {
       if (next.level() < Levels.V0_2 || (state != null && next.revision() < state.revision())) {
         return;
       }
@@ -111,12 +111,12 @@ public final class ClusterDriver implements AutoCloseable {
       mover.update(next);
       quotas.update(next);
       health.update(next);
-      roundSoon();
+      scheduleRound();
     });
   }
 
-  private void roundSoon() {
-    if (assessed && !scheduled) {
+  private void scheduleRound() {
+    if (healthAssessed && !scheduled) {
       scheduled = true;
       environment
           .timer()
@@ -124,26 +124,28 @@ public final class ClusterDriver implements AutoCloseable {
               ROUND_DELAY_NANOS,
               () -> {
                 scheduled = false;
-                round();
+                reconcile();
               });
     }
   }
 
   /** Runs one reconciliation round. A round follows every state update and every health poll. */
-  private void round() {
-    ClusterState basis = Objects.requireNonNull(state);
+  private void reconcile() {
+    ClusterState baseState = Objects.requireNonNull(state);
     if (writing) {
       return;
     }
     List<CompletableFuture<?>> writes = new ArrayList<>();
     NodeReports reports = health.reports();
     long nowNanos = environment.ticker().nanoTime();
-    groups.next(basis, reports, nowNanos).forEach(change -> writes.add(store.commit(change)));
-    limits.next(basis).ifPresent(change -> writes.add(store.commit(change)));
-    if (basis.level() >= Levels.V0_3 && !basis.placement().getHasFileSettings()) {
-      writes.add(store.commit(withFileSettings(basis)));
+    groups
+        .dueChanges(baseState, reports, nowNanos)
+        .forEach(change -> writes.add(store.commit(change)));
+    limits.next(baseState).ifPresent(change -> writes.add(store.commit(change)));
+    if (baseState.level() >= Levels.V0_3 && !baseState.placement().getHasFileSettings()) {
+      writes.add(store.commit(withFileSettings(baseState)));
     } else {
-      place(basis, reports, nowNanos).ifPresent(writes::add);
+      reconcilePlacement(baseState, reports, nowNanos).ifPresent(writes::add);
     }
     if (writes.isEmpty()) {
       return;
@@ -155,8 +157,8 @@ public final class ClusterDriver implements AutoCloseable {
               writing = false;
               if (failure != null) {
                 LOG.info("event=driver-retries why=\"{}\"", failure.getMessage());
-              } else if (Objects.requireNonNull(state).revision() > basis.revision()) {
-                roundSoon();
+              } else if (Objects.requireNonNull(state).revision() > baseState.revision()) {
+                scheduleRound();
               }
             });
   }
@@ -165,44 +167,49 @@ public final class ClusterDriver implements AutoCloseable {
    * Returns the change that copies the placement settings from the cluster's configuration file
    * into the cluster state. Settings that an operator has already stored take precedence.
    */
-  private StateChange withFileSettings(ClusterState basis) {
-    Placement stored = basis.placement().toBuilder().setHasFileSettings(true).build();
-    PlacementSettings first =
-        basis.level() < Levels.V0_5 ? placement.first().with("sites", "") : placement.first();
-    return new StateChange(basis)
-        .put(StateKeys.PLACEMENT, PlacementSettings.of(stored).over(first).into(stored));
+  private StateChange withFileSettings(ClusterState baseState) {
+    Placement stored = baseState.placement().toBuilder().setHasFileSettings(true).build();
+    PlacementSettings fileSettings =
+        baseState.level() < Levels.V0_5
+            ? placement.initialSettings().with("sites", "")
+            : placement.initialSettings();
+    return new StateChange(baseState)
+        .put(
+            StateKeys.PLACEMENT,
+            PlacementSettings.of(stored).withFallback(fileSettings).storeIn(stored));
   }
 
   /**
    * Plans and advances the placement of replicas and leaders. Returns the resulting write to the
    * metadata group, if any.
    */
-  private Optional<CompletableFuture<?>> place(
-      ClusterState basis, NodeReports reports, long nowNanos) {
+  private Optional<CompletableFuture<?>> reconcilePlacement(
+      ClusterState baseState, NodeReports reports, long nowNanos) {
     long nowMillis = wallMillis.getAsLong();
-    Plan plan = Planner.plan(basis, reports, health.view(), nowMillis);
-    placement.listener().planned(plan, basis);
-    PlacementRound round = new PlacementRound(basis, reports, nowMillis);
+    Plan plan = Planner.plan(baseState, reports, health.view(), nowMillis);
+    placement.listener().onPlan(plan, baseState);
+    PlacementRound round = new PlacementRound(baseState, reports, nowMillis);
     round.start(plan);
-    leaders.advance(basis, reports, nowNanos, round);
-    replicas.advance(basis, reports, nowNanos, round);
-    round.noteTimes(plan);
+    leaders.advance(baseState, reports, nowNanos, round);
+    replicas.advance(baseState, reports, nowNanos, round);
+    round.recordTimestamps(plan);
     StateChange change = round.change();
     return change.isEmpty()
         ? Optional.empty()
         : Optional.of(
             store
                 .commit(change)
-                .thenAccept(revision -> revision.ifPresent(_ -> round.tell(placement.listener()))));
+                .thenAccept(revision ->
+                    revision.ifPresent(_ -> round.notifyListener(placement.listener()))));
   }
 
   /** Stops the driver. Calls that are in flight may still take effect. */
   @Override
   public void close() {
-    ports.execute(() -> {
-      ports.close();
+    callbacks.execute(() -> {
+      callbacks.close();
       quotas.close();
-      placement.listener().stopped();
+      placement.listener().onDriverStopped();
     });
   }
 }

@@ -1,7 +1,7 @@
 package dev.flotilla.control.driver;
 
 import dev.flotilla.control.NodeReports;
-import dev.flotilla.control.quota.QuotaKeeper;
+import dev.flotilla.control.quota.QuotaEnforcer;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateChange;
 import dev.flotilla.control.state.StateKeys;
@@ -25,18 +25,18 @@ final class GroupLifecycle {
   /** The time at which each group was first seen to be drained, by group id. */
   private final SortedMap<Integer, Long> drainedSince = new TreeMap<>();
 
-  private final QuotaKeeper quotas;
+  private final QuotaEnforcer quotas;
 
-  GroupLifecycle(QuotaKeeper quotas) {
+  GroupLifecycle(QuotaEnforcer quotas) {
     this.quotas = quotas;
   }
 
   /** Returns the state changes that are due, which can be committed independently. */
-  List<StateChange> next(ClusterState state, NodeReports reports, long nowNanos) {
+  List<StateChange> dueChanges(ClusterState state, NodeReports reports, long nowNanos) {
     List<StateChange> changes = new ArrayList<>();
     for (GroupSpec spec : state.specs().values()) {
       int id = spec.getId();
-      if (spec.getState() == GroupState.GROUP_STATE_FOUNDING && serves(reports, id)) {
+      if (spec.getState() == GroupState.GROUP_STATE_FOUNDING && isServing(reports, id)) {
         changes.add(
             new StateChange(state)
                 .put(spec.toBuilder().setState(GroupState.GROUP_STATE_ACTIVE).build()));
@@ -62,7 +62,7 @@ final class GroupLifecycle {
     return changes;
   }
 
-  private static boolean serves(NodeReports reports, int group) {
+  private static boolean isServing(NodeReports reports, int group) {
     return reports
         .leaderOf(group)
         .filter(leader -> leader.getAppliedIndex() > 0 && leader.getOutOfService().isEmpty())

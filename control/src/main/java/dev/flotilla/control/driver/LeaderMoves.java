@@ -19,27 +19,27 @@ final class LeaderMoves {
   /** The time after which an unfinished transfer is abandoned, so that it can be planned again. */
   static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(3);
 
-  private record Seen(LeaderMove move, long sinceNanos) {}
+  private record PendingTransfer(LeaderMove move, long sinceNanos) {}
 
   /** The transfers in progress, by group id. */
-  private final SortedMap<Integer, Seen> seen = new TreeMap<>();
+  private final SortedMap<Integer, PendingTransfer> pending = new TreeMap<>();
 
   void advance(ClusterState state, NodeReports reports, long nowNanos, PlacementRound round) {
     for (GroupSpec spec : state.specs().values()) {
       if (!spec.hasLeaderMove()) {
-        seen.remove(spec.getId());
+        pending.remove(spec.getId());
         continue;
       }
       LeaderMove move = spec.getLeaderMove();
-      Seen first =
-          seen.merge(
+      PendingTransfer transfer =
+          pending.merge(
               spec.getId(),
-              new Seen(move, nowNanos),
+              new PendingTransfer(move, nowNanos),
               (old, now) -> old.move.equals(move) ? old : now);
       ReplicaStatus leader = reports.leaderOf(spec.getId()).orElse(null);
       if (leader != null && leader.getTerm() > move.getTerm()) {
         round.end(PlanStep.ofLeaderMove(spec), leader.getLeader() == move.getTo());
-      } else if (nowNanos - first.sinceNanos >= TIMEOUT_NANOS) {
+      } else if (nowNanos - transfer.sinceNanos >= TIMEOUT_NANOS) {
         round.end(PlanStep.ofLeaderMove(spec), false);
       }
     }

@@ -32,9 +32,9 @@ final class LimitRaiser {
   private final GroupCalls calls;
 
   /** The limit that each group has confirmed, by group id. */
-  private final Map<Integer, Integer> raised = new HashMap<>();
+  private final Map<Integer, Integer> confirmedLimits = new HashMap<>();
 
-  private final Set<Integer> sending = new HashSet<>();
+  private final Set<Integer> inFlight = new HashSet<>();
 
   LimitRaiser(GroupCalls calls) {
     this.calls = calls;
@@ -45,48 +45,48 @@ final class LimitRaiser {
    * that updates the cluster settings.
    */
   Optional<StateChange> next(ClusterState state) {
-    RaiseValueLimit order = state.raise().orElse(null);
-    if (order == null) {
+    RaiseValueLimit request = state.pendingValueLimit().orElse(null);
+    if (request == null) {
       return Optional.empty();
     }
-    int bytes = order.getMaxValueBytes();
-    List<Integer> lacking =
+    int bytes = request.getMaxValueBytes();
+    List<Integer> pendingGroups =
         state.groups().values().stream()
             .filter(group -> group.getKind() == GroupKind.GROUP_KIND_KV)
             .map(GroupLayout::getId)
-            .filter(group -> raised.getOrDefault(group, 0) < bytes)
+            .filter(group -> confirmedLimits.getOrDefault(group, 0) < bytes)
             .toList();
-    lacking.forEach(group -> send(group, order));
-    if (!lacking.isEmpty()) {
+    pendingGroups.forEach(group -> send(group, request));
+    if (!pendingGroups.isEmpty()) {
       return Optional.empty();
     }
     return Optional.of(
         new StateChange(state)
             .requireNoWrites(StateKeys.SPECS) // a group that was just added has the old limit
             .put(state.settings().toBuilder().setMaxValueBytes(bytes).build())
-            .delete(StateKeys.RAISE));
+            .delete(StateKeys.PENDING_VALUE_LIMIT));
   }
 
   /**
    * Sends the request unless one is in flight. After a failure, a later call of {@link #next}
    * retries.
    */
-  private void send(int group, RaiseValueLimit order) {
-    if (sending.add(group)) {
-      ByteString command = Command.newBuilder().setRaiseValueLimit(order).build().toByteString();
+  private void send(int group, RaiseValueLimit request) {
+    if (inFlight.add(group)) {
+      ByteString command = Command.newBuilder().setRaiseValueLimit(request).build().toByteString();
       var _ =
           calls
               .command(group, command, TIMEOUT_NANOS)
               .whenComplete((result, failure) -> {
-                sending.remove(group);
-                if (failure == null && isDone(result)) {
-                  raised.put(group, order.getMaxValueBytes());
+                inFlight.remove(group);
+                if (failure == null && isSuccess(result)) {
+                  confirmedLimits.put(group, request.getMaxValueBytes());
                 }
               });
     }
   }
 
-  private static boolean isDone(ByteString result) {
+  private static boolean isSuccess(ByteString result) {
     try {
       return CommandResult.parseFrom(result).getStatus() == Status.STATUS_OK;
     } catch (InvalidProtocolBufferException e) {

@@ -65,19 +65,19 @@ public final class NodeAgent implements AutoCloseable {
 
     /**
      * Writes the initial cluster state to the metadata group, unless a state exists; see {@link
-     * Genesis#found}.
+     * InitialClusterState#bootstrapTransaction}.
      */
-    CompletableFuture<?> found();
+    CompletableFuture<?> bootstrapClusterState();
 
     /** Creates the driver when the node becomes the metadata group's leader. */
     ClusterDriver newDriver();
   }
 
-  private record LeaderOrder(int group, LeaderMove move) {}
+  private record RequestedTransfer(int group, LeaderMove move) {}
 
   private final Node node;
-  private final int meta;
-  private final Set<Integer> joins;
+  private final int metaGroup;
+  private final Set<Integer> groupsToJoin;
   private final StateStore store;
   private final RouterEnvironment environment;
   private final PeriodicTask rounds;
@@ -86,9 +86,9 @@ public final class NodeAgent implements AutoCloseable {
 
   private @Nullable ClusterState state;
   private @Nullable ClusterDriver driver;
-  private Set<LeaderOrder> followed = Set.of();
+  private Set<RequestedTransfer> startedTransfers = Set.of();
   private boolean running;
-  private boolean again;
+  private boolean rerunRequested;
   private boolean retrying;
   private boolean publishing;
   private boolean closed;
@@ -96,19 +96,20 @@ public final class NodeAgent implements AutoCloseable {
   /**
    * Creates an agent.
    *
-   * @param meta the id of the metadata group
-   * @param joins the groups that an operator has told the node to host, even if it is not a member
+   * @param metaGroup the id of the metadata group
+   * @param groupsToJoin the groups that an operator has told the node to host, even if it is not a
+   *     member
    */
   public NodeAgent(
       Node node,
-      int meta,
-      Set<Integer> joins,
+      int metaGroup,
+      Set<Integer> groupsToJoin,
       StateStore store,
       RouterEnvironment environment,
       Executor serial) {
     this.node = node;
-    this.meta = meta;
-    this.joins = joins;
+    this.metaGroup = metaGroup;
+    this.groupsToJoin = groupsToJoin;
     this.store = store;
     this.environment = environment;
     this.rounds = environment.task("replicas");
@@ -132,7 +133,7 @@ public final class NodeAgent implements AutoCloseable {
    * Returns whether the event calls for a {@link #wake}, because a replica's role or membership has
    * changed.
    */
-  public static boolean isWokenBy(NodeEvent event) {
+  public static boolean shouldWakeOn(NodeEvent event) {
     return switch (event.getKind()) {
       case EVENT_KIND_LEADER,
           EVENT_KIND_FOLLOWER,
@@ -147,14 +148,14 @@ public final class NodeAgent implements AutoCloseable {
   /** Starts a round, either immediately or after the current one. */
   public void wake() {
     backoff.reset();
-    begin();
+    startRound();
   }
 
-  private void begin() {
-    again = running;
+  private void startRound() {
+    rerunRequested = running;
     if (!running && !closed) {
       running = true;
-      var _ = node.status().whenComplete((status, _) -> serial.execute(() -> round(status)));
+      var _ = node.status().whenComplete((status, _) -> serial.execute(() -> runRound(status)));
     }
   }
 
@@ -163,11 +164,11 @@ public final class NodeAgent implements AutoCloseable {
    *
    * @param status the node's status, or null if the status request failed
    */
-  private void round(@Nullable NodeStatus status) {
+  private void runRound(@Nullable NodeStatus status) {
     if (closed) {
       return;
     }
-    CompletableFuture<?> work = rounds.start(() -> follow(status));
+    CompletableFuture<?> work = rounds.start(() -> reconcile(status));
     if (work.isCompletedExceptionally()) {
       retryLater();
     }
@@ -175,25 +176,26 @@ public final class NodeAgent implements AutoCloseable {
         work.whenComplete((_, _) ->
             serial.execute(() -> {
               running = false;
-              if (again) {
-                begin();
+              if (rerunRequested) {
+                startRound();
               }
             }));
   }
 
-  private CompletableFuture<?> follow(@Nullable NodeStatus status) {
+  private CompletableFuture<?> reconcile(@Nullable NodeStatus status) {
     List<CompletableFuture<?>> work = new ArrayList<>();
-    ClusterState known = state;
-    boolean leadsMeta = status != null && led(status).anyMatch(led -> led.getGroup() == meta);
-    if (status != null && known != null) {
-      drive(leadsMeta, known);
-      transferLeaderships(known, status);
-      publishMembers(known, status);
-      ReplicaPlan plan = ReplicaPlan.of(known, status, node.storedGroups(), joins);
+    ClusterState clusterState = state;
+    boolean leadsMeta =
+        status != null && leaderReplicas(status).anyMatch(leader -> leader.getGroup() == metaGroup);
+    if (status != null && clusterState != null) {
+      startOrStopDriver(leadsMeta, clusterState);
+      transferLeaderships(clusterState, status);
+      publishMembers(clusterState, status);
+      ReplicaPlan plan = ReplicaPlan.of(clusterState, status, node.storedGroups(), groupsToJoin);
       plan.delete().forEach(replica -> work.add(node.delete(replica)));
-      plan.open().forEach(replica -> work.add(node.open(replica, known)));
+      plan.open().forEach(replica -> work.add(node.open(replica, clusterState)));
     } else if (leadsMeta) {
-      work.add(node.found());
+      work.add(node.bootstrapClusterState());
     }
     // A node does not report every role change, so the node that runs the driver also polls.
     if (status == null || !work.isEmpty() || driver != null) {
@@ -202,52 +204,52 @@ public final class NodeAgent implements AutoCloseable {
     return CompletableFuture.allOf(work.toArray(CompletableFuture[]::new));
   }
 
-  private void drive(boolean leadsMeta, ClusterState known) {
+  private void startOrStopDriver(boolean leadsMeta, ClusterState clusterState) {
     if (leadsMeta && driver == null) {
       driver = node.newDriver();
-      driver.update(known);
+      driver.update(clusterState);
     } else if (!leadsMeta) {
       stopDriver();
     }
   }
 
-  private static Stream<ReplicaStatus> led(NodeStatus status) {
+  private static Stream<ReplicaStatus> leaderReplicas(NodeStatus status) {
     return status.getReplicasList().stream()
         .filter(replica -> replica.getRole() == Role.ROLE_LEADER);
   }
 
   /** Starts each requested leadership transfer once. The round does not wait for the transfers. */
-  private void transferLeaderships(ClusterState known, NodeStatus status) {
-    Set<LeaderOrder> orders = new LinkedHashSet<>();
-    for (ReplicaStatus replica : led(status).toList()) {
-      GroupSpec spec = known.specs().get(replica.getGroup());
+  private void transferLeaderships(ClusterState clusterState, NodeStatus status) {
+    Set<RequestedTransfer> transfers = new LinkedHashSet<>();
+    for (ReplicaStatus replica : leaderReplicas(status).toList()) {
+      GroupSpec spec = clusterState.specs().get(replica.getGroup());
       if (spec != null
           && spec.getLeaderMove().getFrom() == status.getNode()
           && spec.getLeaderMove().getTerm() == replica.getTerm()) {
-        orders.add(new LeaderOrder(spec.getId(), spec.getLeaderMove()));
+        transfers.add(new RequestedTransfer(spec.getId(), spec.getLeaderMove()));
       }
     }
-    for (LeaderOrder order : orders) {
-      if (!followed.contains(order)) {
+    for (RequestedTransfer transfer : transfers) {
+      if (!startedTransfers.contains(transfer)) {
         TransferLeadershipRequest.Builder request =
             TransferLeadershipRequest.newBuilder()
-                .setGroup(order.group)
-                .setTarget(order.move.getTo());
+                .setGroup(transfer.group)
+                .setTarget(transfer.move.getTo());
         whenDone(node.transfer(request.build()), "transferring a leadership", () -> {});
       }
     }
-    followed = orders;
+    startedTransfers = transfers;
   }
 
   /**
    * Publishes the changed memberships of the groups that the node leads. The round does not wait
    * for this write, because the metadata group may be down.
    */
-  private void publishMembers(ClusterState known, NodeStatus status) {
-    StateChange change = new StateChange(known);
+  private void publishMembers(ClusterState clusterState, NodeStatus status) {
+    StateChange change = new StateChange(clusterState);
     int groups = 0;
-    for (ReplicaStatus replica : led(status).toList()) {
-      GroupLayout stored = known.groups().get(replica.getGroup());
+    for (ReplicaStatus replica : leaderReplicas(status).toList()) {
+      GroupLayout stored = clusterState.groups().get(replica.getGroup());
       Members members = membersOf(replica);
       if (stored == null || !isOutdated(stored.getMembers(), members)) {
         continue;
@@ -312,7 +314,7 @@ public final class NodeAgent implements AutoCloseable {
               () ->
                   serial.execute(() -> {
                     retrying = false;
-                    begin();
+                    startRound();
                   }));
     }
   }

@@ -12,18 +12,18 @@ public interface PlacementListener {
   PlacementListener NONE = new PlacementListener() {};
 
   /** Called with the plan computed in each iteration of the control loop. */
-  default void planned(Plan plan, ClusterState state) {}
+  default void onPlan(Plan plan, ClusterState state) {}
 
   /** Called when the start of a step has been committed to the metadata group. */
-  default void started(PlanStep step, ClusterState state) {}
+  default void onStepStarted(PlanStep step, ClusterState state) {}
 
   /**
    * Called when a step has ended, even if a previous driver started it.
    *
    * @param done true if the step completed, or false if it was abandoned
    */
-  default void ended(PlanStep step, boolean done, ClusterState state) {}
+  default void onStepEnded(PlanStep step, boolean done, ClusterState state) {}
 
   /** Called when the driver has stopped, which makes its last plan obsolete. */
-  default void stopped() {}
+  default void onDriverStopped() {}
 }

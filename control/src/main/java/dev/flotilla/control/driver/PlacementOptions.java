@@ -7,13 +7,13 @@ import dev.flotilla.control.planner.PlacementSettings;
  * The options for automatic replica and leader placement, which runs on the metadata group's
  * leader.
  *
- * @param first the settings from the cluster's configuration file, which are copied into the
- *     metadata group once, at feature level (cluster-wide version) 4 or higher
+ * @param initialSettings the settings from the cluster's configuration file, which are copied into
+ *     the metadata group once, at feature level (cluster-wide version) 4 or higher
  * @param health the failure detection settings; the stored placement settings override the delays
  *     after which a node is degraded, recovered or dead
  */
 public record PlacementOptions(
-    PlacementSettings first, HealthSettings health, PlacementListener listener) {
+    PlacementSettings initialSettings, HealthSettings health, PlacementListener listener) {
 
   /** Options that pause automatic placement, so that only changes requested by operators run. */
   public static final PlacementOptions PAUSED =

@@ -48,7 +48,7 @@ final class PlacementRound {
   private final boolean recordsCauses;
   private final StateChange change;
   private final SortedMap<Integer, GroupSpec.Builder> specs = new TreeMap<>();
-  private final List<Consumer<PlacementListener>> news = new ArrayList<>();
+  private final List<Consumer<PlacementListener>> notifications = new ArrayList<>();
   private boolean changesRing;
 
   PlacementRound(ClusterState state, NodeReports reports, long nowMillis) {
@@ -85,9 +85,9 @@ final class PlacementRound {
       spec.clearLeaderMove();
     } else {
       change.requireUnchanged(StateKeys.GROUPS + step.group());
-      noteMembers(spec.clearReplicaMove());
+      recordMembershipChange(spec.clearReplicaMove());
     }
-    news.add(listener -> listener.ended(step, done, state));
+    notifications.add(listener -> listener.onStepEnded(step, done, state));
   }
 
   /** Starts the steps that are due, and removes a drained node. */
@@ -111,7 +111,7 @@ final class PlacementRound {
             .setRule(step.rule().text())
             .setReason(step.reason())
             .setStartedAtMillis(nowMillis);
-    news.add(listener -> listener.started(step, state));
+    notifications.add(listener -> listener.onStepStarted(step, state));
     if (step.rule() == PlacementRule.SHARE) {
       changeShare(spec, step);
     } else if (step.rule().movesLeader()) {
@@ -146,14 +146,14 @@ final class PlacementRound {
       change.put(ClusterLevel.newBuilder().setLevel(state.level()).setMovesAllowed(true).build());
     }
     changesRing = true;
-    news.add(listener -> listener.ended(step, true, state));
+    notifications.add(listener -> listener.onStepEnded(step, true, state));
   }
 
   /**
    * Records the time at which a group's membership changed outside a planned step, and at which its
    * data size became unbalanced. The latter is cleared when the size is balanced again.
    */
-  void noteTimes(Plan plan) {
+  void recordTimestamps(Plan plan) {
     if (!recordsCauses) {
       return;
     }
@@ -165,18 +165,18 @@ final class PlacementRound {
       boolean changed =
           !stored.hasReplicaMove() && group.getMembers().getIndex() != stored.getMembersIndex();
       boolean uneven = plan.uneven().contains(group.getId());
-      boolean turned = uneven != (stored.getUnevenSinceMillis() != 0);
-      GroupSpec.Builder spec = changed || turned ? edit(group.getId()) : null;
+      boolean balanceChanged = uneven != (stored.getUnevenSinceMillis() != 0);
+      GroupSpec.Builder spec = changed || balanceChanged ? edit(group.getId()) : null;
       if (spec != null && changed) {
-        noteMembers(spec);
+        recordMembershipChange(spec);
       }
-      if (spec != null && turned) {
+      if (spec != null && balanceChanged) {
         spec.setUnevenSinceMillis(uneven ? nowMillis : 0);
       }
     }
   }
 
-  private void noteMembers(GroupSpec.Builder spec) {
+  private void recordMembershipChange(GroupSpec.Builder spec) {
     GroupLayout group = state.groups().get(spec.getId());
     if (recordsCauses && group != null) {
       spec.setMembersIndex(group.getMembers().getIndex()).setMembersChangedAtMillis(nowMillis);
@@ -187,10 +187,10 @@ final class PlacementRound {
   StateChange change() {
     specs.values().forEach(spec -> change.put(spec.build()));
     if (changesRing) {
-      var wanted = change.result().wantedSlots();
+      var desired = change.result().desiredSlots();
       long slots =
           IntStream.range(0, Slots.COUNT)
-              .filter(slot -> wanted.groupOf(slot) != state.slots().groupOf(slot))
+              .filter(slot -> desired.groupOf(slot) != state.slots().groupOf(slot))
               .count();
       change.put(
           Resharding.newBuilder().setStartedAtMillis(nowMillis).setSlots((int) slots).build());
@@ -201,7 +201,7 @@ final class PlacementRound {
   /**
    * Reports the started and ended steps to the listener. Call this after the change has committed.
    */
-  void tell(PlacementListener listener) {
-    news.forEach(each -> each.accept(listener));
+  void notifyListener(PlacementListener listener) {
+    notifications.forEach(each -> each.accept(listener));
   }
 }

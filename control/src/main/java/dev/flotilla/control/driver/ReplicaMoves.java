@@ -47,7 +47,7 @@ final class ReplicaMoves {
   private final SortedSet<Integer> changing = new TreeSet<>();
 
   // Both maps are keyed by group id.
-  private final SortedMap<Integer, Long> askedNanos = new TreeMap<>();
+  private final SortedMap<Integer, Long> lastRequestNanos = new TreeMap<>();
   private final SortedMap<Integer, Long> targetStuckSince = new TreeMap<>();
 
   ReplicaMoves(NodeCalls nodes) {
@@ -62,7 +62,7 @@ final class ReplicaMoves {
     for (GroupSpec spec : state.specs().values()) {
       if (!spec.hasReplicaMove()) {
         targetStuckSince.remove(spec.getId());
-        askedNanos.remove(spec.getId());
+        lastRequestNanos.remove(spec.getId());
       } else if (isDone(state, spec)) {
         round.end(PlanStep.ofReplicaMove(spec), true);
       } else if (advance(state, reports, spec, nowNanos)) {
@@ -88,25 +88,25 @@ final class ReplicaMoves {
     if (leader == null || !leader.getMembershipSettled()) {
       return false;
     }
-    boolean arrived = leader.getVotersList().contains(to);
-    boolean left =
+    boolean targetIsVoter = leader.getVotersList().contains(to);
+    boolean sourceRemoved =
         !leader.getVotersList().contains(from) && !leader.getLearnersList().contains(from);
-    if (arrived && left) {
+    if (targetIsVoter && sourceRemoved) {
       return false; // The group's leader will publish the new membership.
     }
     ChangeMembersRequest.Builder request = ChangeMembersRequest.newBuilder().setGroup(group);
     // A move that cannot finish must time out, or it would block the group's repairs and the
     // restarts of its nodes.
-    boolean works = reports.whyCannotReceive(to, group).isEmpty();
-    if (works) {
+    boolean targetUsable = reports.replicaRejectionReason(to, group).isEmpty();
+    if (targetUsable) {
       targetStuckSince.remove(group);
     }
-    boolean hopeless =
-        !works
+    boolean timedOut =
+        !targetUsable
             && nowNanos - targetStuckSince.computeIfAbsent(group, _ -> nowNanos)
                 >= PlacementSettings.of(state.placement()).targetTimeout().toNanos();
     boolean learner = leader.getLearnersList().contains(to);
-    if (!arrived && (hopeless || (left && !learner))) {
+    if (!targetIsVoter && (timedOut || (sourceRemoved && !learner))) {
       if (!learner) {
         return true;
       }
@@ -141,11 +141,11 @@ final class ReplicaMoves {
   private void send(
       ClusterState state, ReplicaStatus leader, ChangeMembersRequest request, long nowNanos) {
     int group = request.getGroup();
-    Long lastNanos = askedNanos.get(group);
+    Long lastNanos = lastRequestNanos.get(group);
     if (lastNanos != null && nowNanos - lastNanos < RETRY_NANOS) {
       return;
     }
-    askedNanos.put(group, nowNanos);
+    lastRequestNanos.put(group, nowNanos);
     changing.add(group);
     var _ =
         nodes

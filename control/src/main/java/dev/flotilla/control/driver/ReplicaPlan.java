@@ -51,10 +51,11 @@ public record ReplicaPlan(List<Open> open, List<Delete> delete) {
    * @param node the node's status, which supplies its id, the id of its data directory and all its
    *     open replicas
    * @param stored the groups that have data on the node, whether open or not
-   * @param joins the groups that an operator has told the node to host, even if it is not a member
+   * @param groupsToJoin the groups that an operator has told the node to host, even if it is not a
+   *     member
    */
   public static ReplicaPlan of(
-      ClusterState state, NodeStatus node, Set<Integer> stored, Set<Integer> joins) {
+      ClusterState state, NodeStatus node, Set<Integer> stored, Set<Integer> groupsToJoin) {
     SortedMap<Integer, ReplicaStatus> replicas = new TreeMap<>();
     node.getReplicasList().forEach(replica -> replicas.put(replica.getGroup(), replica));
     List<Open> open = new ArrayList<>();
@@ -62,7 +63,7 @@ public record ReplicaPlan(List<Open> open, List<Delete> delete) {
     for (GroupSpec spec : state.specs().values()) {
       int group = spec.getId();
       ReplicaStatus replica = replicas.get(group);
-      boolean wanted = joins.contains(group) || isWanted(state, spec, node.getNode());
+      boolean wanted = groupsToJoin.contains(group) || isWanted(state, spec, node.getNode());
       if (spec.getState() == GroupState.GROUP_STATE_REMOVED) {
         if (replica != null || stored.contains(group)) {
           delete.add(new Delete(group, 0));
@@ -71,14 +72,14 @@ public record ReplicaPlan(List<Open> open, List<Delete> delete) {
         // An unwanted replica is opened too, because only its own log shows whether it may be
         // deleted.
         if (wanted || stored.contains(group)) {
-          open.add(opening(spec, node.getNode(), node.getIncarnation()));
+          open.add(planOpen(spec, node.getNode(), node.getIncarnation()));
         }
       } else if (replica.getMembersCount() == 0
           && replica.getTerm() == 0
-          && opening(spec, node.getNode(), node.getIncarnation()).isNew()) {
+          && planOpen(spec, node.getNode(), node.getIncarnation()).isNew()) {
         // The node opened this replica from its configuration file without bootstrapping it, so the
         // replica is waiting for a leader.
-        open.add(opening(spec, node.getNode(), node.getIncarnation()));
+        open.add(planOpen(spec, node.getNode(), node.getIncarnation()));
       } else if (!wanted && isRemovalCommitted(state.groups().get(group), replica)) {
         delete.add(new Delete(group, replica.getIncarnation()));
       }
@@ -92,10 +93,10 @@ public record ReplicaPlan(List<Open> open, List<Delete> delete) {
    * @param incarnation the random id of the node's data directory. A wiped disk gets a new id, so
    *     it cannot bootstrap the group a second time (H50 in docs/internals/hazards.md)
    */
-  public static Open opening(GroupSpec spec, int node, long incarnation) {
+  public static Open planOpen(GroupSpec spec, int node, long incarnation) {
     boolean founder =
         spec.getFoundersList().stream()
-            .anyMatch(named -> named.getNode() == node && named.getIncarnation() == incarnation);
+            .anyMatch(listed -> listed.getNode() == node && listed.getIncarnation() == incarnation);
     return new Open(
         spec.getId(),
         spec.getName(),

@@ -24,10 +24,10 @@ public final class BalancerHeartbeats {
 
   private final Supplier<Layout> layout;
   private final RouterEnvironment environment;
-  private final PeriodicTask beats;
+  private final PeriodicTask heartbeatTask;
   private final HealthSettings settings;
   private final HeartbeatSender sender;
-  private volatile List<Integer> silentNodes = List.of();
+  private volatile List<Integer> unresponsiveNodes = List.of();
 
   public BalancerHeartbeats(
       Supplier<Layout> layout,
@@ -36,13 +36,13 @@ public final class BalancerHeartbeats {
       HealthSettings settings) {
     this.layout = layout;
     this.environment = environment;
-    this.beats = environment.task("balancer-heartbeats");
+    this.heartbeatTask = environment.task("balancer-heartbeats");
     this.settings = settings;
     this.sender = new HeartbeatSender(calls, environment.ticker(), settings);
   }
 
   public void start() {
-    environment.timer().after(settings.intervalNanos(), this::beat);
+    environment.timer().after(settings.intervalNanos(), this::tick);
   }
 
   /**
@@ -50,11 +50,11 @@ public final class BalancerHeartbeats {
    * called from any thread.
    */
   public boolean reachesMajority() {
-    List<Integer> silent = silentNodes;
+    List<Integer> unresponsive = unresponsiveNodes;
     return layout.get().groups().stream()
         .map(GroupView::members)
         .anyMatch(members ->
-            2 * members.stream().filter(each -> !silent.contains(each.node())).count()
+            2 * members.stream().filter(each -> !unresponsive.contains(each.node())).count()
                 > members.size());
   }
 
@@ -62,30 +62,30 @@ public final class BalancerHeartbeats {
    * Returns whether the address's host runs nodes and none of them has responded recently. May be
    * called from any thread.
    */
-  public boolean isHostSilent(String address) {
-    List<Integer> silent = silentNodes;
-    if (silent.isEmpty()) {
+  public boolean isHostUnresponsive(String address) {
+    List<Integer> unresponsive = unresponsiveNodes;
+    if (unresponsive.isEmpty()) {
       return false;
     }
     Map<Integer, String> nodes = targets(layout.get());
     nodes.values().removeIf(other -> !withoutPort(other).equals(withoutPort(address)));
-    return !nodes.isEmpty() && silent.containsAll(nodes.keySet());
+    return !nodes.isEmpty() && unresponsive.containsAll(nodes.keySet());
   }
 
   private static String withoutPort(String address) {
     return address.substring(0, address.lastIndexOf(':') + 1);
   }
 
-  private void beat() {
+  private void tick() {
     start();
-    beats.run(this::send);
+    heartbeatTask.run(this::send);
   }
 
   private void send() {
     sender.collect(targets(layout.get()), settings.intervalNanos());
-    silentNodes =
+    unresponsiveNodes =
         sender.reports().stream().filter(LinkReport::getSilent).map(LinkReport::getNode).toList();
-    List<Integer> unreachable = silentNodes.stream().limit(MAX_UNREACHABLE).toList();
+    List<Integer> unreachable = unresponsiveNodes.stream().limit(MAX_UNREACHABLE).toList();
     sender.send(link ->
         LinkHeartbeat.newBuilder()
             .setBalancer(BalancerReport.newBuilder().addAllUnreachable(unreachable).setLink(link))

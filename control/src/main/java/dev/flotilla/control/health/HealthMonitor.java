@@ -39,7 +39,7 @@ public final class HealthMonitor {
   private final Function<ClusterState, HealthSettings> settings;
   private final Runnable onAssessed;
   private final HealthTracker tracker;
-  private final Set<Integer> asked = new TreeSet<>();
+  private final Set<Integer> pollsInFlight = new TreeSet<>();
 
   private @Nullable ClusterState state;
   private boolean writing;
@@ -73,7 +73,7 @@ public final class HealthMonitor {
     boolean isFirst = state == null;
     state = next;
     if (isFirst) {
-      ask();
+      tick();
     }
   }
 
@@ -90,27 +90,27 @@ public final class HealthMonitor {
     return tracker.reports();
   }
 
-  private void ask() {
+  private void tick() {
     HealthSettings current = settings.apply(state());
-    environment.timer().after(current.intervalNanos(), this::ask);
+    environment.timer().after(current.intervalNanos(), this::tick);
     // Most responses arrive within a fifth of the interval. Later ones count in the next
     // assessment.
     environment.timer().after(current.intervalNanos() / 5, () -> assessments.run(this::assess));
-    polls.run(() -> askAll(current));
+    polls.run(() -> pollAll(current));
   }
 
-  private void askAll(HealthSettings current) {
+  private void pollAll(HealthSettings current) {
     state()
         .addresses()
         .forEach((node, address) -> {
-          if (asked.add(node)) {
+          if (pollsInFlight.add(node)) {
             var _ =
                 nodes
                     .status(node, address)
                     .whenComplete((answer, _) -> {
-                      asked.remove(node);
+                      pollsInFlight.remove(node);
                       if (answer != null) {
-                        answer.ifPresent(status -> tracker.answered(status, now(), current));
+                        answer.ifPresent(status -> tracker.onStatus(status, now(), current));
                       }
                     });
           }
@@ -118,10 +118,10 @@ public final class HealthMonitor {
   }
 
   private void assess() {
-    ClusterState basis = state();
-    HealthSettings current = settings.apply(basis);
-    tracker.assess(basis, now(), current);
-    StateChange marks = tracker.marks(basis, wallMillis.getAsLong(), current);
+    ClusterState baseState = state();
+    HealthSettings current = settings.apply(baseState);
+    tracker.assess(baseState, now(), current);
+    StateChange marks = tracker.markUpdates(baseState, wallMillis.getAsLong(), current);
     if (!marks.isEmpty() && !writing) {
       CompletableFuture<OptionalLong> commit = store.commit(marks);
       writing = true;
@@ -129,17 +129,17 @@ public final class HealthMonitor {
           commit.whenComplete((revision, _) -> {
             writing = false;
             if (revision != null && revision.isPresent()) {
-              log(basis, marks.result());
+              logChanges(baseState, marks.result());
             }
           });
     }
     onAssessed.run();
   }
 
-  private static void log(ClusterState before, ClusterState after) {
+  private static void logChanges(ClusterState before, ClusterState after) {
     for (int node : after.addresses().keySet()) {
-      HealthMark mark = stateIn(after, node);
-      if (!mark.equals(stateIn(before, node))) {
+      HealthMark mark = comparableMark(after, node);
+      if (!mark.equals(comparableMark(before, node))) {
         LOG.info(
             "event=node-health node={} state={} why=\"{}\"",
             after.nodes().containsKey(node) ? after.nodes().get(node).getName() : node,
@@ -149,7 +149,7 @@ public final class HealthMonitor {
     }
   }
 
-  private static HealthMark stateIn(ClusterState state, int node) {
+  private static HealthMark comparableMark(ClusterState state, int node) {
     HealthMark mark = state.health().getOrDefault(node, HealthMark.getDefaultInstance());
     return mark.toBuilder().clearBackSinceMillis().build();
   }

@@ -33,7 +33,7 @@ public final class HealthReporter {
   private static final int IDLE_OPERATIONS = 20;
 
   /** An idle node sends heartbeats only once per this many ticks. */
-  private static final int IDLE_BEATS = 3;
+  private static final int IDLE_TICKS_PER_HEARTBEAT = 3;
 
   /**
    * The minimum number of slowest fsyncs that the percentile excludes, because so few samples are
@@ -49,21 +49,21 @@ public final class HealthReporter {
   private static final int REQUESTS = 4;
   private static final int FSYNCS = 5;
 
-  private record Heard(BalancerReport report, long atRunNanos) {}
+  private record ReceivedReport(BalancerReport report, long atRunNanos) {}
 
   private final int self;
   private final Supplier<Optional<ClusterState>> state;
   private final NodeCounters counters;
   private final RouterEnvironment environment;
-  private final PeriodicTask sending;
-  private final PeriodicTask measuring;
+  private final PeriodicTask sendTask;
+  private final PeriodicTask sampleTask;
   private final HealthSettings settings;
 
   // Guarded by this.
   private final HeartbeatSender sender;
   private final long[] totals = new long[FSYNCS + Long.SIZE];
   private final RecentCounts recent;
-  private final Map<Long, Heard> balancers = new TreeMap<>();
+  private final Map<Long, ReceivedReport> balancers = new TreeMap<>();
   private Map<Integer, String> neighbours = Map.of();
   private long neighboursRevision = -1;
 
@@ -76,7 +76,7 @@ public final class HealthReporter {
    */
   private long balancerDueRunNanos;
 
-  private long beats;
+  private long ticks;
 
   public HealthReporter(
       int self,
@@ -89,12 +89,12 @@ public final class HealthReporter {
     this.state = state;
     this.counters = counters;
     this.environment = environment;
-    this.sending = environment.task("heartbeats");
-    this.measuring = environment.task("health-counters");
+    this.sendTask = environment.task("heartbeats");
+    this.sampleTask = environment.task("health-counters");
     this.settings = settings;
     this.sender = new HeartbeatSender(calls, environment.ticker(), settings);
-    this.recent = new RecentCounts(settings.window().toNanos(), now(), read());
-    this.balancerDueRunNanos = settings.connectNanos();
+    this.recent = new RecentCounts(settings.window().toNanos(), now(), readCounters());
+    this.balancerDueRunNanos = settings.connectTimeoutNanos();
   }
 
   public synchronized void start() {
@@ -103,30 +103,32 @@ public final class HealthReporter {
     // Add jitter, because a timer with a fixed period could always miss a periodic pause.
     long delay = mean / 2 + environment.random().nextLong(mean);
     long due = now() + delay;
-    environment.timer().after(delay, () -> beat(delay, due));
+    environment.timer().after(delay, () -> tick(delay, due));
   }
 
-  private synchronized void beat(long delayNanos, long dueNanos) {
+  private synchronized void tick(long delayNanos, long dueNanos) {
     long now = now();
     long lateNanos = Math.max(0, now - dueNanos);
     // The ticks that a long pause has skipped also count as late.
     long missed = lateNanos / Math.max(delayNanos, settings.intervalNanos() * 2 / 5);
     totals[TIMERS] += 1 + missed;
     totals[LATE_TIMERS] += lateNanos > settings.intervalNanos() / 20 ? 1 + missed : 0;
-    long ranNanos = delayNanos + Math.min(lateNanos, delayNanos);
-    runNanos += ranNanos;
-    balancers.values().removeIf(it -> runNanos - it.atRunNanos() > settings.silenceNanos());
-    if (recent.isDue(now)) {
-      measuring.run(() -> recent.add(now, read()));
+    long activeNanos = delayNanos + Math.min(lateNanos, delayNanos);
+    runNanos += activeNanos;
+    balancers
+        .values()
+        .removeIf(it -> runNanos - it.atRunNanos() > settings.heartbeatTimeoutNanos());
+    if (recent.isSampleDue(now)) {
+      sampleTask.run(() -> recent.add(now, readCounters()));
     }
     start();
-    sending.run(() -> send(ranNanos));
+    sendTask.run(() -> send(activeNanos));
   }
 
-  private void send(long ranNanos) {
+  private void send(long activeNanos) {
     state.get().ifPresent(this::findNeighbours);
-    sender.collect(neighbours, ranNanos);
-    if (++beats % IDLE_BEATS == 0 || hasLosses() || !isIdle()) {
+    sender.collect(neighbours, activeNanos);
+    if (++ticks % IDLE_TICKS_PER_HEARTBEAT == 0 || hasLosses() || !isIdle()) {
       sender.send(_ -> LinkHeartbeat.getDefaultInstance());
     }
   }
@@ -136,11 +138,11 @@ public final class HealthReporter {
   }
 
   private boolean isIdle() {
-    long[] growth = recent.growth();
-    return growth[REQUESTS] + Arrays.stream(growth, FSYNCS, growth.length).sum() < IDLE_OPERATIONS;
+    long[] deltas = recent.deltas();
+    return deltas[REQUESTS] + Arrays.stream(deltas, FSYNCS, deltas.length).sum() < IDLE_OPERATIONS;
   }
 
-  private long[] read() {
+  private long[] readCounters() {
     totals[GC] = counters.gcNanos();
     totals[BUSY] = counters.loopBusyNanos();
     totals[REQUESTS] = counters.requests();
@@ -170,34 +172,34 @@ public final class HealthReporter {
   /**
    * Records the report carried by a balancer's heartbeat.
    *
-   * @param caller an id that is the same for all heartbeats on one connection
+   * @param connectionId an id that is the same for all heartbeats on one connection
    */
-  public synchronized void heard(long caller, BalancerReport report) {
-    balancerDueRunNanos = runNanos + settings.silenceNanos();
-    if (balancers.size() < MAX_BALANCERS || balancers.containsKey(caller)) {
+  public synchronized void onBalancerHeartbeat(long connectionId, BalancerReport report) {
+    balancerDueRunNanos = runNanos + settings.heartbeatTimeoutNanos();
+    if (balancers.size() < MAX_BALANCERS || balancers.containsKey(connectionId)) {
       BalancerReport.Builder kept = BalancerReport.newBuilder().setLink(report.getLink());
       kept.getLinkBuilder().setUnknownFields(UnknownFieldSet.getDefaultInstance());
       report.getUnreachableList().stream()
           .distinct()
           .limit(BalancerHeartbeats.MAX_UNREACHABLE)
           .forEach(kept::addUnreachable);
-      balancers.put(caller, new Heard(kept.build(), runNanos));
+      balancers.put(connectionId, new ReceivedReport(kept.build(), runNanos));
     }
   }
 
   public synchronized HealthReport report() {
-    long[] growth = recent.growth();
+    long[] deltas = recent.deltas();
     float nanos = (float) recent.nanos();
     // The minimum denominator keeps a few late ticks at startup from producing a large fraction.
-    float timers = Math.max(RecentCounts.STEPS, growth[TIMERS]);
+    float timers = Math.max(RecentCounts.SAMPLES_PER_WINDOW, deltas[TIMERS]);
     return HealthReport.newBuilder()
-        .setPausedShare(growth[LATE_TIMERS] / timers)
-        .setGcShare(Math.min(1, growth[GC] / nanos))
-        .setLoopUtilization(Math.min(1, growth[BUSY] / nanos))
-        .setRequestsPerSecond(growth[REQUESTS] * 1e9f / nanos)
-        .setFsyncP99Micros(p99Nanos(Arrays.copyOfRange(growth, FSYNCS, growth.length)) / 1_000)
+        .setPausedShare(deltas[LATE_TIMERS] / timers)
+        .setGcShare(Math.min(1, deltas[GC] / nanos))
+        .setLoopUtilization(Math.min(1, deltas[BUSY] / nanos))
+        .setRequestsPerSecond(deltas[REQUESTS] * 1e9f / nanos)
+        .setFsyncP99Micros(p99Nanos(Arrays.copyOfRange(deltas, FSYNCS, deltas.length)) / 1_000)
         .addAllLinks(sender.reports())
-        .addAllBalancers(balancers.values().stream().map(Heard::report).toList())
+        .addAllBalancers(balancers.values().stream().map(ReceivedReport::report).toList())
         .setHearsNoBalancer(runNanos > balancerDueRunNanos)
         .build();
   }

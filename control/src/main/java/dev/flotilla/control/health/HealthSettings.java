@@ -16,7 +16,7 @@ import java.time.Duration;
  * @param recoveredAfter how long a degraded node's score must be above 80 before the node has
  *     recovered
  * @param deadAfter how long a node must be suspect before it is declared dead
- * @param remembersReturns how long a node's health record retains the time at which the node became
+ * @param rejoinRetention how long a node's health record retains the time at which the node became
  *     reachable again
  */
 public record HealthSettings(
@@ -27,7 +27,7 @@ public record HealthSettings(
     Duration degradedAfter,
     Duration recoveredAfter,
     Duration deadAfter,
-    Duration remembersReturns) {
+    Duration rejoinRetention) {
 
   public static final HealthSettings DEFAULT =
       new HealthSettings(
@@ -41,7 +41,7 @@ public record HealthSettings(
           Duration.ZERO);
 
   /** Returns a copy with the given values for the delays that operators can configure. */
-  public HealthSettings withWaits(
+  public HealthSettings withDelays(
       Duration degradedAfter, Duration recoveredAfter, Duration deadAfter) {
     return new HealthSettings(
         interval,
@@ -51,10 +51,10 @@ public record HealthSettings(
         degradedAfter,
         recoveredAfter,
         deadAfter,
-        remembersReturns);
+        rejoinRetention);
   }
 
-  public HealthSettings withRememberedReturns(Duration time) {
+  public HealthSettings withRejoinRetention(Duration time) {
     return new HealthSettings(
         interval,
         window,
@@ -74,12 +74,12 @@ public record HealthSettings(
    * Returns the time allowed for a first connection, which can be slow for a process that starts on
    * a busy machine.
    */
-  long connectNanos() {
+  long connectTimeoutNanos() {
     return 3 * window.toNanos();
   }
 
   /** Returns the time without a heartbeat response after which a link counts as unresponsive. */
-  long silenceNanos() {
+  long heartbeatTimeoutNanos() {
     return 3 * intervalNanos();
   }
 }

@@ -39,7 +39,7 @@ public record HealthSummary(
   }
 
   /** Returns whether the node currently shows the symptom, as opposed to recovering from it. */
-  public boolean suffers(Symptom other) {
+  public boolean hasSymptom(Symptom other) {
     return symptom.equals(name(other)) && !new Score(score, other, reason).isGood();
   }
 

@@ -48,14 +48,14 @@ final class HealthTracker {
    * Advances the tracker's clock. The step is capped because a stalled driver polls no nodes, so
    * the stall must not count against them.
    */
-  private void advance(long nowNanos, HealthSettings settings) {
+  private void advanceClock(long nowNanos, HealthSettings settings) {
     runNanos += Math.min(nowNanos - lastCallNanos, settings.intervalNanos() * 3 / 2);
     lastCallNanos = nowNanos;
   }
 
-  void answered(NodeStatus status, long nowNanos, HealthSettings settings) {
-    advance(nowNanos, settings);
-    history(status.getNode(), settings).answered(status, runNanos, settings);
+  void onStatus(NodeStatus status, long nowNanos, HealthSettings settings) {
+    advanceClock(nowNanos, settings);
+    history(status.getNode(), settings).onStatus(status, runNanos, settings);
   }
 
   private NodeHistory history(int node, HealthSettings settings) {
@@ -64,38 +64,38 @@ final class HealthTracker {
 
   /** Updates the liveness and score of every node. Must be called once per polling interval. */
   void assess(ClusterState state, long nowNanos, HealthSettings settings) {
-    advance(nowNanos, settings);
+    advanceClock(nowNanos, settings);
     Set<Integer> known = state.addresses().keySet();
     nodes.keySet().retainAll(known);
     SortedMap<Integer, NodeStatus> alive = new TreeMap<>();
     for (int node : known) {
       NodeHistory history = history(node, settings);
-      history.detect(runNanos, settings);
+      history.updateSuspicion(runNanos, settings);
       history.report().ifPresent(status -> alive.put(node, status));
     }
     reports = new NodeReports(alive);
     scores = new Scores(reports);
-    Set<Integer> heardByLeaders = heardByLeaders(settings);
+    Set<Integer> reachedByLeaders = reachedByLeaders(settings);
     nodes.forEach((node, history) -> {
-      boolean heard = heardByLeaders.contains(node) || scores.isHeard(node);
-      history.advance(runNanos - assessedNanos, scores.of(node), heard, settings);
+      boolean reachable = reachedByLeaders.contains(node) || scores.isReachableByPeers(node);
+      history.advance(runNanos - assessedNanos, scores.of(node), reachable, settings);
     });
     assessedNanos = runNanos;
   }
 
-  private Set<Integer> heardByLeaders(HealthSettings settings) {
-    long recentMillis = TimeUnit.NANOSECONDS.toMillis(settings.silenceNanos());
-    Set<Integer> heard = new TreeSet<>();
+  private Set<Integer> reachedByLeaders(HealthSettings settings) {
+    long recentMillis = TimeUnit.NANOSECONDS.toMillis(settings.heartbeatTimeoutNanos());
+    Set<Integer> reachable = new TreeSet<>();
     for (NodeStatus status : reports.nodes().values()) {
       for (ReplicaStatus replica : status.getReplicasList()) {
         for (PeerProgress peer : replica.getPeersList()) {
           if (peer.getSinceContactMillis() < recentMillis) {
-            heard.add(peer.getNode());
+            reachable.add(peer.getNode());
           }
         }
       }
     }
-    return heard;
+    return reachable;
   }
 
   /** Returns the latest report of each live node. */
@@ -113,38 +113,40 @@ final class HealthTracker {
       HealthMark mark = markOf(node, state);
       view.put(
           node,
-          reports.answers(node)
+          reports.hasResponded(node)
               ? new NodeHealth(Liveness.LIVENESS_ALIVE, scores.of(node), mark)
-              : new NodeHealth(whileSilent(history, mark, settings), Score.SILENT, mark));
+              : new NodeHealth(
+                  livenessOfUnresponsive(history, mark, settings), Score.UNRESPONSIVE, mark));
     });
     return new HealthView(view);
   }
 
-  private Liveness whileSilent(NodeHistory history, HealthMark mark, HealthSettings settings) {
+  private Liveness livenessOfUnresponsive(
+      NodeHistory history, HealthMark mark, HealthSettings settings) {
     boolean staysDead =
         mark.getLiveness() == Liveness.LIVENESS_DEAD
             && history.isSuspect()
-            && !history.isHeardForSure(settings);
+            && !history.isConfirmedReachable(settings);
     return staysDead || history.isDead(settings)
         ? Liveness.LIVENESS_DEAD
         : Liveness.LIVENESS_SUSPECT;
   }
 
   /** Returns the change that brings the stored health marks up to date, which may be empty. */
-  StateChange marks(ClusterState state, long wallMillis, HealthSettings settings) {
+  StateChange markUpdates(ClusterState state, long wallMillis, HealthSettings settings) {
     StateChange change = new StateChange(state);
     if (state.level() < Levels.V0_3) {
       return change;
     }
-    Set<Integer> degraded = degraded(state, settings);
-    SortedMap<Integer, HealthMark> wanted = new TreeMap<>();
-    state.health().keySet().forEach(node -> wanted.put(node, HealthMark.getDefaultInstance()));
+    Set<Integer> degraded = selectDegraded(state, settings);
+    SortedMap<Integer, HealthMark> desired = new TreeMap<>();
+    state.health().keySet().forEach(node -> desired.put(node, HealthMark.getDefaultInstance()));
     view(state, settings)
         .nodes()
         .forEach((node, health) -> {
           HealthMark.Builder mark = health.mark().toBuilder();
           if (health.isAlive()) {
-            noteReturn(mark, wallMillis, settings);
+            markAlive(mark, wallMillis, settings);
           } else if (history(node, settings).isSuspect()) {
             mark.setLiveness(health.liveness()).clearBackSinceMillis();
             if (mark.getSilentSinceMillis() == 0) {
@@ -158,9 +160,9 @@ final class HealthTracker {
                 .setSymptom(health.score().symptom())
                 .setReason(health.score().reason());
           }
-          wanted.put(node, mark.build());
+          desired.put(node, mark.build());
         });
-    wanted.entrySet().stream()
+    desired.entrySet().stream()
         .filter(each -> !each.getValue().equals(markOf(each.getKey(), state)))
         .limit(MAX_MARKS_PER_WRITE)
         .forEach(each -> {
@@ -179,13 +181,11 @@ final class HealthTracker {
    * Marks a node as alive, and records when it became reachable again. The time is stored in the
    * metadata group because the driver often moves to another node when a data centre comes back.
    */
-  private static void noteReturn(
-      HealthMark.Builder mark, long wallMillis, HealthSettings settings) {
+  private static void markAlive(HealthMark.Builder mark, long wallMillis, HealthSettings settings) {
     if (mark.getSilentSinceMillis() != 0) {
       mark.setBackSinceMillis(wallMillis);
     }
-    if (Math.abs(wallMillis - mark.getBackSinceMillis())
-        >= settings.remembersReturns().toMillis()) {
+    if (Math.abs(wallMillis - mark.getBackSinceMillis()) >= settings.rejoinRetention().toMillis()) {
       mark.clearBackSinceMillis();
     }
     mark.clearLiveness().clearSilentSinceMillis();
@@ -195,20 +195,22 @@ final class HealthTracker {
    * Returns the nodes that should be degraded, choosing the most urgent ones up to a minority of
    * each group's voters.
    */
-  private Set<Integer> degraded(ClusterState state, HealthSettings settings) {
+  private Set<Integer> selectDegraded(ClusterState state, HealthSettings settings) {
     List<Integer> candidates = new ArrayList<>();
     nodes.forEach((node, history) -> {
       boolean isCandidate =
-          isMarked(node, state)
+          isMarkedDegraded(node, state)
               ? !history.hasRecovered(settings)
-              : history.isSick(settings) && reports.answers(node) && scores.of(node).isBad();
+              : history.shouldDegrade(settings)
+                  && reports.hasResponded(node)
+                  && scores.of(node).isBad();
       if (isCandidate) {
         candidates.add(node);
       }
     });
     candidates.sort(
         Comparator.comparingInt((Integer node) -> urgency(node, settings))
-            .thenComparing(node -> !isMarked(node, state))
+            .thenComparing(node -> !isMarkedDegraded(node, state))
             .thenComparingInt(node -> scores.of(node).value()));
     Set<Integer> degraded = new TreeSet<>();
     for (int node : candidates) {
@@ -229,7 +231,7 @@ final class HealthTracker {
     if (score.symptom() == Symptom.SYMPTOM_NO_BALANCER) {
       return 0;
     }
-    return history(node, settings).isLatelyBad() ? 1 : 2;
+    return history(node, settings).wasRecentlyUnhealthy() ? 1 : 2;
   }
 
   /**
@@ -239,15 +241,16 @@ final class HealthTracker {
   private static boolean isMinorityOfEachGroup(Set<Integer> degraded, ClusterState state) {
     for (int group : state.groups().keySet()) {
       List<Member> voters = state.members(group).stream().filter(Member::getVoter).toList();
-      long sick = voters.stream().filter(voter -> degraded.contains(voter.getNode())).count();
-      if (sick > Math.max(1, (voters.size() - 1) / 2)) {
+      long degradedVoters =
+          voters.stream().filter(voter -> degraded.contains(voter.getNode())).count();
+      if (degradedVoters > Math.max(1, (voters.size() - 1) / 2)) {
         return false;
       }
     }
     return true;
   }
 
-  private static boolean isMarked(int node, ClusterState state) {
+  private static boolean isMarkedDegraded(int node, ClusterState state) {
     return markOf(node, state).getDegradedSinceMillis() != 0;
   }
 

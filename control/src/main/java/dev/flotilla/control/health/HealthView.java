@@ -31,19 +31,19 @@ public record HealthView(SortedMap<Integer, NodeHealth> nodes) {
    * Computes a view from a single poll and the health records in the cluster state. This method
    * serves processes that do not run the failure detector themselves.
    */
-  public static HealthView observed(ClusterState state, NodeReports reports) {
-    return observed(state.addresses().keySet(), state.health(), reports);
+  public static HealthView fromPoll(ClusterState state, NodeReports reports) {
+    return fromPoll(state.addresses().keySet(), state.health(), reports);
   }
 
   /**
    * Computes a view of the given nodes from a single poll alone, for use while the cluster state
    * cannot be read.
    */
-  public static HealthView observed(Collection<Integer> nodes, NodeReports reports) {
-    return observed(nodes, Map.of(), reports);
+  public static HealthView fromPoll(Collection<Integer> nodes, NodeReports reports) {
+    return fromPoll(nodes, Map.of(), reports);
   }
 
-  private static HealthView observed(
+  private static HealthView fromPoll(
       Collection<Integer> ids, Map<Integer, HealthMark> marks, NodeReports reports) {
     Scores scores = new Scores(reports);
     SortedMap<Integer, NodeHealth> nodes = new TreeMap<>();

@@ -18,7 +18,7 @@ final class HeartbeatLink {
   private static final int LATE = 1;
   private static final int LOST = 2;
 
-  private record Answer(long atNanos, boolean resent) {}
+  private record Answer(long atNanos, boolean retransmitted) {}
 
   private final int node;
   private final String address;
@@ -27,7 +27,7 @@ final class HeartbeatLink {
   private final HealthSettings settings;
   private final long[] totals = new long[3];
   private final RecentCounts recent;
-  private final RoundTrip trip = new RoundTrip();
+  private final RoundTrip roundTripEstimate = new RoundTrip();
 
   private @Nullable CompletableFuture<Answer> pending;
   private long sentNanos;
@@ -39,7 +39,7 @@ final class HeartbeatLink {
   private long lateSinceNanos;
 
   // These two durations exclude the time during which the sending process was paused.
-  private long silentNanos;
+  private long sinceResponseNanos;
   private long pendingNanos;
 
   HeartbeatLink(
@@ -59,19 +59,19 @@ final class HeartbeatLink {
   /**
    * Records the pending heartbeat's response if it has arrived, or disconnects after a timeout.
    *
-   * @param ranNanos how long the process has run since the last call, excluding pauses
+   * @param activeNanos how long the process has run since the last call, excluding pauses
    */
-  void collect(long ranNanos) {
-    silentNanos += ranNanos;
-    pendingNanos += ranNanos;
+  void collect(long activeNanos) {
+    sinceResponseNanos += activeNanos;
+    pendingNanos += activeNanos;
     if (pending != null && pending.isDone() && !pending.isCompletedExceptionally()) {
-      count(pending.join());
+      recordResponse(pending.join());
       pending = null;
-    } else if (pending != null && pendingNanos >= patienceNanos(pending)) {
+    } else if (pending != null && pendingNanos >= reconnectDelayNanos(pending)) {
       close();
     }
     long now = ticker.nanoTime();
-    if (recent.isDue(now)) {
+    if (recent.isSampleDue(now)) {
       recent.add(now, totals);
     }
   }
@@ -80,22 +80,22 @@ final class HeartbeatLink {
    * Returns how long to wait before reconnecting: one interval if the heartbeat failed, or half a
    * window if it is still pending.
    */
-  private long patienceNanos(CompletableFuture<Answer> answer) {
+  private long reconnectDelayNanos(CompletableFuture<Answer> answer) {
     return answer.isDone() ? settings.intervalNanos() : settings.window().toNanos() / 2;
   }
 
-  private void count(Answer answer) {
-    silentNanos = 0;
+  private void recordResponse(Answer answer) {
+    sinceResponseNanos = 0;
     long roundTrip = answer.atNanos() - sentNanos;
     fastestNanos = Math.min(fastestNanos, roundTrip);
     // The first round trip includes connection setup, so it is not counted.
     if (connected) {
-      trip.add(answer.atNanos(), roundTrip);
+      roundTripEstimate.add(answer.atNanos(), roundTrip);
       boolean isLate = roundTrip - fastestNanos > settings.intervalNanos() / 5;
-      followRoute(answer.atNanos(), roundTrip, isLate);
+      adaptBaseline(answer.atNanos(), roundTrip, isLate);
       totals[ANSWERED]++;
       totals[LATE] += isLate ? 1 : 0;
-      totals[LOST] += isLate && answer.resent() ? 1 : 0;
+      totals[LOST] += isLate && answer.retransmitted() ? 1 : 0;
     }
     connected = true;
   }
@@ -105,13 +105,13 @@ final class HeartbeatLink {
    * whole window. A route between data centres may become permanently slower, and the baseline must
    * adapt before a node is marked as degraded. Within a data centre, a lasting delay is a fault.
    */
-  private void followRoute(long nowNanos, long roundTrip, boolean isLate) {
+  private void adaptBaseline(long nowNanos, long roundTrip, boolean isLate) {
     if (fastestLateNanos == Long.MAX_VALUE) {
       lateSinceNanos = nowNanos;
     }
     fastestLateNanos = isLate ? Math.min(fastestLateNanos, roundTrip) : Long.MAX_VALUE;
     if (isLate
-        && fastestNanos >= RoundTrip.NEAR_NANOS
+        && fastestNanos >= RoundTrip.LOCAL_LIMIT_NANOS
         && nowNanos - lateSinceNanos >= settings.window().toNanos()) {
       fastestNanos = fastestLateNanos;
       fastestLateNanos = Long.MAX_VALUE;
@@ -123,24 +123,28 @@ final class HeartbeatLink {
       sentNanos = ticker.nanoTime();
       pendingNanos = 0;
       pending =
-          calls.send(address, heartbeat).thenApply(resent -> new Answer(ticker.nanoTime(), resent));
+          calls
+              .send(address, heartbeat)
+              .thenApply(retransmitted -> new Answer(ticker.nanoTime(), retransmitted));
     }
   }
 
-  boolean isSilent() {
+  boolean isUnresponsive() {
     boolean isNew = fastestNanos == Long.MAX_VALUE;
-    return silentNanos >= (isNew ? settings.connectNanos() : settings.silenceNanos());
+    return sinceResponseNanos
+        >= (isNew ? settings.connectTimeoutNanos() : settings.heartbeatTimeoutNanos());
   }
 
   LinkReport report() {
-    long[] growth = recent.growth();
+    long[] deltas = recent.deltas();
     return LinkReport.newBuilder()
         .setNode(node)
-        .setAnswered((int) growth[ANSWERED])
-        .setLate((int) growth[LATE])
-        .setLost((int) growth[LOST])
-        .setSilent(isSilent())
-        .setRoundTripMicros((int) Math.min(Math.ceilDiv(trip.nanos(), 1_000), Integer.MAX_VALUE))
+        .setAnswered((int) deltas[ANSWERED])
+        .setLate((int) deltas[LATE])
+        .setLost((int) deltas[LOST])
+        .setSilent(isUnresponsive())
+        .setRoundTripMicros(
+            (int) Math.min(Math.ceilDiv(roundTripEstimate.nanos(), 1_000), Integer.MAX_VALUE))
         .build();
   }
 

@@ -14,9 +14,10 @@ public record NodeHealth(Liveness liveness, Score score, HealthMark mark) {
   public static final NodeHealth HEALTHY =
       new NodeHealth(Liveness.LIVENESS_ALIVE, Score.PERFECT, HealthMark.getDefaultInstance());
   public static final NodeHealth SUSPECT =
-      new NodeHealth(Liveness.LIVENESS_SUSPECT, Score.SILENT, HealthMark.getDefaultInstance());
+      new NodeHealth(
+          Liveness.LIVENESS_SUSPECT, Score.UNRESPONSIVE, HealthMark.getDefaultInstance());
   public static final NodeHealth DEAD =
-      new NodeHealth(Liveness.LIVENESS_DEAD, Score.SILENT, HealthMark.getDefaultInstance());
+      new NodeHealth(Liveness.LIVENESS_DEAD, Score.UNRESPONSIVE, HealthMark.getDefaultInstance());
 
   /** Returns whether the node is neither suspect nor dead. */
   public boolean isAlive() {

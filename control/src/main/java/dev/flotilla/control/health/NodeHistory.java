@@ -11,12 +11,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class NodeHistory {
   private final PhiAccrual detector;
-  private @Nullable NodeStatus last;
+  private @Nullable NodeStatus lastStatus;
   private boolean suspect;
-  private long heardNanos;
-  private long unheardNanos;
-  private long badNanos;
-  private long goodNanos;
+  private long reachableNanos;
+  private long unreachableNanos;
+  private long unhealthyNanos;
+  private long healthyNanos;
   private long noBalancerNanos;
   private long reconnectingNanos;
 
@@ -24,15 +24,15 @@ final class NodeHistory {
     detector = new PhiAccrual(nowNanos, settings);
   }
 
-  void answered(NodeStatus status, long nowNanos, HealthSettings settings) {
-    detector.heard(nowNanos, settings);
-    last = status;
+  void onStatus(NodeStatus status, long nowNanos, HealthSettings settings) {
+    detector.recordHeartbeat(nowNanos, settings);
+    lastStatus = status;
   }
 
-  void detect(long nowNanos, HealthSettings settings) {
+  void updateSuspicion(long nowNanos, HealthSettings settings) {
     suspect = detector.isSuspect(nowNanos, settings);
     if (suspect) {
-      last = null;
+      lastStatus = null;
     }
   }
 
@@ -41,7 +41,7 @@ final class NodeHistory {
    * monitor yet.
    */
   Optional<NodeStatus> report() {
-    return Optional.ofNullable(last);
+    return Optional.ofNullable(lastStatus);
   }
 
   boolean isSuspect() {
@@ -51,24 +51,24 @@ final class NodeHistory {
   /**
    * Adds the elapsed time to the durations that match the node's current condition.
    *
-   * @param heard whether other nodes can reach the node
+   * @param reachableByPeers whether other nodes can reach the node
    */
-  void advance(long nanos, Score score, boolean heard, HealthSettings settings) {
-    heardNanos = heard ? heardNanos + nanos : 0;
-    if (!suspect || isHeardForSure(settings)) {
-      unheardNanos = 0;
-    } else if (!heard) {
-      unheardNanos += nanos;
+  void advance(long nanos, Score score, boolean reachableByPeers, HealthSettings settings) {
+    reachableNanos = reachableByPeers ? reachableNanos + nanos : 0;
+    if (!suspect || isConfirmedReachable(settings)) {
+      unreachableNanos = 0;
+    } else if (!reachableByPeers) {
+      unreachableNanos += nanos;
     }
-    boolean answers = last != null;
+    boolean responsive = lastStatus != null;
     // Healthy time is subtracted instead of resetting the total, so that one good report does not
     // clear an unhealthy node.
-    long change = answers && score.isBad() ? nanos : -nanos;
-    badNanos = Math.clamp(badNanos + change, 0, settings.degradedAfter().toNanos());
-    goodNanos = answers && score.isGood() ? goodNanos + nanos : 0;
+    long change = responsive && score.isBad() ? nanos : -nanos;
+    unhealthyNanos = Math.clamp(unhealthyNanos + change, 0, settings.degradedAfter().toNanos());
+    healthyNanos = responsive && score.isGood() ? healthyNanos + nanos : 0;
     reconnectingNanos =
         suspect ? settings.window().toNanos() : Math.max(0, reconnectingNanos - nanos);
-    boolean noBalancer = score.symptom() == Symptom.SYMPTOM_NO_BALANCER && runsSteadily();
+    boolean noBalancer = score.symptom() == Symptom.SYMPTOM_NO_BALANCER && isStable();
     noBalancerNanos = noBalancer ? noBalancerNanos + nanos : 0;
   }
 
@@ -76,10 +76,10 @@ final class NodeHistory {
    * Returns whether the node has had no recent pause or outage. Balancers also lose contact with a
    * node that pauses, and need some time to reconnect.
    */
-  private boolean runsSteadily() {
-    return last != null
+  private boolean isStable() {
+    return lastStatus != null
         && reconnectingNanos == 0
-        && last.getHealth().getPausedShare() < Scores.PAUSED_FLOOR;
+        && lastStatus.getHealth().getPausedShare() < Scores.PAUSED_FLOOR;
   }
 
   /**
@@ -87,29 +87,29 @@ final class NodeHistory {
    * is new or was paused briefly treats all its followers as recently contacted (H28 in
    * docs/internals/hazards.md).
    */
-  boolean isHeardForSure(HealthSettings settings) {
-    return heardNanos > 3 * settings.silenceNanos();
+  boolean isConfirmedReachable(HealthSettings settings) {
+    return reachableNanos > 3 * settings.heartbeatTimeoutNanos();
   }
 
   boolean isDead(HealthSettings settings) {
-    return unheardNanos > 0 && unheardNanos >= settings.deadAfter().toNanos();
+    return unreachableNanos > 0 && unreachableNanos >= settings.deadAfter().toNanos();
   }
 
   /**
    * Returns whether the node has scored badly for long enough to be degraded. Two reports suffice
    * if no balancer reaches the node, because its leaders then serve no clients.
    */
-  boolean isSick(HealthSettings settings) {
-    return (badNanos > 0 && badNanos >= settings.degradedAfter().toNanos())
+  boolean shouldDegrade(HealthSettings settings) {
+    return (unhealthyNanos > 0 && unhealthyNanos >= settings.degradedAfter().toNanos())
         || noBalancerNanos > settings.intervalNanos() * 3 / 2;
   }
 
   /** Returns whether the node's healthy time has not yet offset its unhealthy time. */
-  boolean isLatelyBad() {
-    return badNanos > 0;
+  boolean wasRecentlyUnhealthy() {
+    return unhealthyNanos > 0;
   }
 
   boolean hasRecovered(HealthSettings settings) {
-    return goodNanos > 0 && goodNanos >= settings.recoveredAfter().toNanos();
+    return healthyNanos > 0 && healthyNanos >= settings.recoveredAfter().toNanos();
   }
 }

@@ -10,7 +10,7 @@ final class PhiAccrual {
   private static final int SAMPLES = 100;
 
   private final long[] intervals = new long[SAMPLES];
-  private long recorded;
+  private long sampleCount;
   private long lastNanos;
 
   /**
@@ -20,13 +20,13 @@ final class PhiAccrual {
   PhiAccrual(long nowNanos, HealthSettings settings) {
     lastNanos = nowNanos;
     intervals[0] = settings.intervalNanos();
-    recorded = 1;
+    sampleCount = 1;
   }
 
-  void heard(long nowNanos, HealthSettings settings) {
+  void recordHeartbeat(long nowNanos, HealthSettings settings) {
     // An outage is not recorded as a sample, because it would mask the next outage.
     if (!isSuspect(nowNanos, settings)) {
-      intervals[(int) (recorded++ % SAMPLES)] = nowNanos - lastNanos;
+      intervals[(int) (sampleCount++ % SAMPLES)] = nowNanos - lastNanos;
     }
     lastNanos = nowNanos;
   }
@@ -36,7 +36,7 @@ final class PhiAccrual {
   }
 
   double phi(long nowNanos, HealthSettings settings) {
-    int count = (int) Math.min(recorded, SAMPLES);
+    int count = (int) Math.min(sampleCount, SAMPLES);
     double sum = 0;
     double squares = 0;
     for (int i = 0; i < count; i++) {

@@ -7,7 +7,7 @@ import java.util.Deque;
 /** Tracks how much each of several cumulative counters has increased over a sliding time window. */
 final class RecentCounts {
   /** The number of samples per window. */
-  static final int STEPS = 20;
+  static final int SAMPLES_PER_WINDOW = 20;
 
   private record Sample(long nanos, long[] totals) {}
 
@@ -19,8 +19,8 @@ final class RecentCounts {
     samples.add(new Sample(nowNanos, totals.clone()));
   }
 
-  boolean isDue(long nowNanos) {
-    return nowNanos - samples.getLast().nanos() >= windowNanos / STEPS;
+  boolean isSampleDue(long nowNanos) {
+    return nowNanos - samples.getLast().nanos() >= windowNanos / SAMPLES_PER_WINDOW;
   }
 
   void add(long nowNanos, long[] totals) {
@@ -31,12 +31,12 @@ final class RecentCounts {
   }
 
   /** Returns each counter's increase from the oldest sample to the newest. */
-  long[] growth() {
+  long[] deltas() {
     long[] first = samples.getFirst().totals();
     long[] last = samples.getLast().totals();
-    long[] growth = new long[last.length];
-    Arrays.setAll(growth, i -> last[i] - first[i]);
-    return growth;
+    long[] deltas = new long[last.length];
+    Arrays.setAll(deltas, i -> last[i] - first[i]);
+    return deltas;
   }
 
   /**

@@ -11,7 +11,8 @@ import dev.flotilla.proto.health.v1.Symptom;
  */
 public record Score(int value, Symptom symptom, String reason) {
   public static final Score PERFECT = new Score(100, Symptom.SYMPTOM_NONE, "");
-  public static final Score SILENT = new Score(0, Symptom.SYMPTOM_SILENT, "it does not answer");
+  public static final Score UNRESPONSIVE =
+      new Score(0, Symptom.SYMPTOM_SILENT, "it does not answer");
 
   /**
    * Returns whether the score is low enough that the node is marked as degraded if the score

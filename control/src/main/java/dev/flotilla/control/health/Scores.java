@@ -33,69 +33,70 @@ public final class Scores {
    */
   public static final double PAUSED_FLOOR = 0.3;
 
-  private static final double TIMES_THE_MEDIAN = 3;
+  private static final double MEDIAN_MULTIPLIER = 3;
 
   private static final Score NO_BALANCER =
       new Score(0, Symptom.SYMPTOM_NO_BALANCER, "no balancer reaches it, although other nodes do");
 
   private final NodeReports reports;
-  private final Links links;
+  private final LinkStatistics links;
 
   /** The metrics, in the order of {@link Symptom}. */
-  private final List<Measure> measures = new ArrayList<>();
+  private final List<Metric> metrics = new ArrayList<>();
 
   public Scores(NodeReports reports) {
     this.reports = reports;
-    this.links = new Links(reports);
-    measure(
+    this.links = new LinkStatistics(reports);
+    addMetric(
         Symptom.SYMPTOM_GC_PAUSES,
         0.25,
-        reported(HealthReport::getGcShare),
+        fromReport(HealthReport::getGcShare),
         share -> "garbage collection pauses it " + percent(share) + " of the time");
-    measure(
+    addMetric(
         Symptom.SYMPTOM_PROCESS_PAUSES,
         PAUSED_FLOOR,
-        reported(HealthReport::getPausedShare),
+        fromReport(HealthReport::getPausedShare),
         share -> "its process is paused or gets no CPU " + percent(share) + " of the time");
-    measure(
+    addMetric(
         Symptom.SYMPTOM_PACKET_LOSS,
         0.01,
-        status -> links.share(status.getNode(), LinkReport::getLost),
+        status -> links.affectedFraction(status.getNode(), LinkReport::getLost),
         share -> "its network loses packets: " + percent(share) + " of its heartbeats are resent");
-    measure(
+    addMetric(
         Symptom.SYMPTOM_SLOW_FSYNC,
         // An fsync that overlaps a process pause lasts as long as the pause. If most nodes pause,
         // it is random whose percentile is affected, so the floor is raised.
         mostArePaused() ? 1_000_000 : 100_000,
-        reported(HealthReport::getFsyncP99Micros).andThen(p99 -> p99.filter(micros -> micros > 0)),
+        fromReport(HealthReport::getFsyncP99Micros)
+            .andThen(p99 -> p99.filter(micros -> micros > 0)),
         micros -> "its disk is slow: one fsync in a hundred takes " + (long) micros / 1000 + " ms");
-    measure(
+    addMetric(
         Symptom.SYMPTOM_LATE_HEARTBEATS,
         0.25,
-        status -> links.share(status.getNode(), LinkReport::getLate),
+        status -> links.affectedFraction(status.getNode(), LinkReport::getLate),
         share -> "it answers " + percent(share) + " of its heartbeats late");
-    measure(
+    addMetric(
         Symptom.SYMPTOM_APPLY_LAG,
         2_000,
         Scores::applyLag,
         entries -> "it has " + (long) entries + " committed entries left to apply");
     // The floor keeps this score at 50 or more, because moving leaders off a busy node would only
     // move the load with them.
-    measure(
+    addMetric(
         Symptom.SYMPTOM_BUSY_LOOP,
         1,
-        reported(HealthReport::getLoopUtilization),
+        fromReport(HealthReport::getLoopUtilization),
         share -> "its loop is busy " + percent(share) + " of the time");
   }
 
   public Score of(int node) {
-    if (links.lacksBalancers(node)) {
+    if (links.isIsolatedFromBalancers(node)) {
       return NO_BALANCER;
     }
-    if (!reports.answers(node)) {
-      return Score.SILENT;
+    if (!reports.hasResponded(node)) {
+      return Score.UNRESPONSIVE;
     }
-    List<Score> scores = measures.stream().map(measure -> measure.score(node)).toList();
+    List<Score> scores = metrics.stream().map(metric -> metric.score(node)).toList();
     Score worst = scores.stream().min(Comparator.comparingInt(Score::value)).orElseThrow();
     // A paused process also has slow fsyncs and late heartbeats, so the first bad metric is
     // reported as the root cause.
@@ -104,8 +105,8 @@ public final class Scores {
   }
 
   /** Returns whether the node responds to another node's heartbeats. */
-  boolean isHeard(int node) {
-    return links.isHeard(node);
+  boolean isReachableByPeers(int node) {
+    return links.isReachableByPeers(node);
   }
 
   private boolean mostArePaused() {
@@ -116,7 +117,7 @@ public final class Scores {
     return 2 * paused > reports.nodes().size();
   }
 
-  private void measure(
+  private void addMetric(
       Symptom symptom,
       double floor,
       Function<NodeStatus, Optional<Double>> reading,
@@ -125,10 +126,10 @@ public final class Scores {
     reports
         .nodes()
         .forEach((node, status) -> reading.apply(status).ifPresent(it -> values.put(node, it)));
-    measures.add(new Measure(symptom, floor, values, reason));
+    metrics.add(new Metric(symptom, floor, values, reason));
   }
 
-  private static Function<NodeStatus, Optional<Double>> reported(
+  private static Function<NodeStatus, Optional<Double>> fromReport(
       ToDoubleFunction<HealthReport> field) {
     return status ->
         status.hasHealth()
@@ -147,14 +148,14 @@ public final class Scores {
     return String.format(Locale.ROOT, "%.0f %%", 100 * share);
   }
 
-  private static final class Measure {
+  private static final class Metric {
     private final Symptom symptom;
     private final double floor;
     private final Map<Integer, Double> values;
     private final double[] ascending;
     private final DoubleFunction<String> reason;
 
-    Measure(
+    Metric(
         Symptom symptom, double floor, Map<Integer, Double> values, DoubleFunction<String> reason) {
       this.symptom = symptom;
       this.floor = floor;
@@ -168,7 +169,7 @@ public final class Scores {
       if (value == null || ascending.length < 2) {
         return Score.PERFECT;
       }
-      double limit = Math.max(floor, TIMES_THE_MEDIAN * medianWithout(value));
+      double limit = Math.max(floor, MEDIAN_MULTIPLIER * medianWithout(value));
       int score = Math.clamp(Math.round(150 - 100 * value / limit), 0, 100);
       return score == 100 ? Score.PERFECT : new Score(score, symptom, reason.apply(value));
     }

@@ -97,7 +97,7 @@ public final class LoadTable {
    * Returns a copy of the name, truncated if it is too long, that does not retain the original
    * buffer.
    */
-  public static ByteString cut(ByteString name) {
+  public static ByteString truncateName(ByteString name) {
     return UnsafeByteOperations.unsafeWrap(
         name.substring(0, Math.min(name.size(), MAX_NAME_BYTES + 1)).toByteArray());
   }
@@ -161,8 +161,8 @@ public final class LoadTable {
         Comparator.comparingDouble(row -> measure.of(row.getValue()));
     PriorityQueue<Map.Entry<Subject, Sums>> best = new PriorityQueue<>(ascending);
     for (Map.Entry<Subject, Sums> row : rows(kind).entrySet()) {
-      double least = best.size() < limit ? 0 : measure.of(best.element().getValue());
-      if (measure.of(row.getValue()) > least) {
+      double threshold = best.size() < limit ? 0 : measure.of(best.element().getValue());
+      if (measure.of(row.getValue()) > threshold) {
         best.add(row);
         if (best.size() > limit) {
           best.remove();
@@ -182,14 +182,14 @@ public final class LoadTable {
       busiest(kind, measure, limit).forEach(row -> busiest.put(row.getKey(), row.getValue()));
     }
     kinds.remove(kind);
-    busiest.forEach(
-        (subject, sums) -> row(kind, new Subject(subject.scope, cut(subject.name))).add(sums, 1));
+    busiest.forEach((subject, sums) ->
+        row(kind, new Subject(subject.scope, truncateName(subject.name))).add(sums, 1));
   }
 
   /** Serializes the latency histogram and the rows of the given kinds. */
-  public LoadSummary toProto(LoadKind... wanted) {
+  public LoadSummary toProto(LoadKind... includedKinds) {
     LoadSummary.Builder summary = LoadSummary.newBuilder();
-    for (LoadKind kind : wanted) {
+    for (LoadKind kind : includedKinds) {
       kinds
           .getOrDefault(kind, Map.of())
           .forEach((subject, sums) ->

@@ -26,7 +26,7 @@ public final class SlowEntries {
    * Applies the settings, and clears the log if they have a newer generation. Returns false, and
    * does nothing, if they predate the last reset.
    */
-  public boolean follow(SlowSettings settings) {
+  public boolean applySettings(SlowSettings settings) {
     if (settings.getGeneration() < generation) {
       return false;
     }

@@ -12,7 +12,7 @@ import java.util.concurrent.TimeUnit;
 record AttemptLimits(int maxSlots, long freezeNanos, boolean throttled) {
   static final long MAX_FREEZE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-  static AttemptLimits first(MoveSettings settings) {
+  static AttemptLimits initial(MoveSettings settings) {
     return new AttemptLimits(settings.maxSlots(), settings.freezeLimit().toNanos(), true);
   }
 

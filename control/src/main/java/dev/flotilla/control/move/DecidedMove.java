@@ -39,15 +39,15 @@ final class DecidedMove {
    * The delay before the digests are compared again after a mismatch. A later leader of the source
    * group may hold the matching records.
    */
-  private static final long RESURVEY_NANOS = TimeUnit.SECONDS.toNanos(30);
+  private static final long REVERIFY_DELAY_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   private final MoveContext context;
   private final GroupSteps steps;
   private final Move move;
   private ByteString cursor = ByteString.EMPTY;
   private long digest;
-  private String reported = "";
-  private CompletableFuture<?> reporting = completedFuture(true);
+  private String reportedProblem = "";
+  private CompletableFuture<?> pendingReport = completedFuture(true);
 
   DecidedMove(MoveContext context, Move decided) {
     this.context = context;
@@ -59,22 +59,25 @@ final class DecidedMove {
    * Runs the remaining steps. The future completes when only the move's metadata record is left to
    * clean up.
    *
-   * @param served called when a group serves the slots again
+   * @param onSlotsAvailable called when a group serves the slots again
    */
-  CompletableFuture<?> run(Runnable served) {
+  CompletableFuture<?> run(Runnable onSlotsAvailable) {
     int source = move.getSource();
     int target = move.getTarget();
     if (move.getPhase() == MovePhase.MOVE_PHASE_ABORTED) {
       return CompletableFuture.allOf(
-          tell(source, step().setAbort(Abort.newBuilder())).thenRun(served),
-          tell(target, step().setAbort(Abort.newBuilder().setIncoming(true)))
+          sendUntilApplied(source, newCommand().setAbort(Abort.newBuilder()))
+              .thenRun(onSlotsAvailable),
+          sendUntilApplied(target, newCommand().setAbort(Abort.newBuilder().setIncoming(true)))
               .thenCompose(_ -> trim(target)));
     }
     Activate.Builder activate = Activate.newBuilder().setEpoch(move.getEpoch()).setSource(source);
     return CompletableFuture.allOf(
-            tell(target, step().setActivate(activate)).thenRun(served),
-            tell(source, step().setRelease(Release.newBuilder().setEpoch(move.getEpoch()))))
-        .thenCompose(_ -> move.getDigestLost() ? completedFuture(null) : insist(this::verify))
+            sendUntilApplied(target, newCommand().setActivate(activate)).thenRun(onSlotsAvailable),
+            sendUntilApplied(
+                source, newCommand().setRelease(Release.newBuilder().setEpoch(move.getEpoch()))))
+        .thenCompose(
+            _ -> move.getDigestLost() ? completedFuture(null) : retryUntilDone(this::verify))
         .thenCompose(_ -> {
           // Two concurrent trim loops keep the source busy while a response is in transit.
           CompletableFuture<@Nullable Void> first = trim(source);
@@ -84,23 +87,23 @@ final class DecidedMove {
         });
   }
 
-  private static MoveCommand.Builder step() {
+  private static MoveCommand.Builder newCommand() {
     return MoveCommand.newBuilder();
   }
 
-  private CompletableFuture<@Nullable Void> tell(int group, MoveCommand.Builder step) {
-    return insist(() ->
+  private CompletableFuture<@Nullable Void> sendUntilApplied(int group, MoveCommand.Builder step) {
+    return retryUntilDone(() ->
         steps
             .command(group, move.getId(), step)
             .thenApply(result -> {
-              if (!isPast(result)) {
-                steps.require(group, result);
+              if (!isAlreadyDone(result)) {
+                steps.requireOk(group, result);
               }
               return true;
             }));
   }
 
-  private static boolean isPast(MoveResult result) {
+  private static boolean isAlreadyDone(MoveResult result) {
     return result.getStatus() == MoveStatus.MOVE_STATUS_PAST;
   }
 
@@ -113,45 +116,46 @@ final class DecidedMove {
     return steps
         .survey(source, move.getId(), move.getSlotsList(), cursor)
         .thenCompose(result -> {
-          if (isPast(result)) {
+          if (isAlreadyDone(result)) {
             // An earlier coordinator has already compared the digests.
             return completedFuture(true);
           }
-          digest += steps.require(source, result).getDigest();
+          digest += steps.requireOk(source, result).getDigest();
           cursor = result.getNext();
           if (!cursor.isEmpty()) {
-            return context.throttle().rest(move).thenApply(_ -> false);
+            return context.throttle().awaitBudget(move).thenApply(_ -> false);
           }
           if (digest == move.getDigest()) {
             return completedFuture(true);
           }
           digest = 0;
           report(steps.name(source) + " keeps the moved slots: they differ from what was copied");
-          return context.timers().sleep(RESURVEY_NANOS).thenApply(_ -> false);
+          return context.timers().sleep(REVERIFY_DELAY_NANOS).thenApply(_ -> false);
         });
   }
 
   private CompletableFuture<@Nullable Void> trim(int group) {
     int records = context.settings().trimRecords();
-    MoveCommand.Builder trim = step().setTrim(Trim.newBuilder().setMaxRecords(records));
-    return insist(() ->
+    MoveCommand.Builder trim = newCommand().setTrim(Trim.newBuilder().setMaxRecords(records));
+    return retryUntilDone(() ->
         steps
             .command(group, move.getId(), trim)
             .thenCompose(result ->
-                steps.require(group, result).getTrimmed()
+                steps.requireOk(group, result).getTrimmed()
                     ? completedFuture(true)
-                    : context.throttle().rest(move).thenApply(_ -> false)));
+                    : context.throttle().awaitBudget(move).thenApply(_ -> false)));
   }
 
   /** Repeats the step, with backoff after failures, until it yields true or the move has ended. */
-  private CompletableFuture<@Nullable Void> insist(Supplier<CompletableFuture<Boolean>> step) {
+  private CompletableFuture<@Nullable Void> retryUntilDone(
+      Supplier<CompletableFuture<Boolean>> step) {
     Timers timers = context.timers();
     var retries =
         new Object() {
           int failures;
           long sinceNanos = timers.nanoTime();
         };
-    return Timers.until(() -> {
+    return Timers.repeatUntilDone(() -> {
       if (context.records().current(move).isEmpty()) {
         return completedFuture(true);
       }
@@ -176,10 +180,10 @@ final class DecidedMove {
   }
 
   private void report(String problem) {
-    if (!problem.equals(reported) && reporting.isDone()) {
-      reported = problem;
+    if (!problem.equals(reportedProblem) && pendingReport.isDone()) {
+      reportedProblem = problem;
       LOG.warn("event=move-stuck id={} why=\"{}\"", move.getId(), problem);
-      reporting = context.records().report(move, problem);
+      pendingReport = context.records().recordProblem(move, problem);
     }
   }
 }

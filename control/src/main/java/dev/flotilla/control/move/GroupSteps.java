@@ -36,7 +36,7 @@ final class GroupSteps {
   CompletableFuture<MoveResult> command(int group, long moveId, MoveCommand.Builder step) {
     ByteString bytes = step.setMoveId(moveId).build().toByteString();
     long sentNanos = timers.nanoTime();
-    return parsed(group, calls.command(group, bytes, TIMEOUT_NANOS))
+    return parseResult(group, calls.command(group, bytes, TIMEOUT_NANOS))
         .thenApply(result -> {
           throttle.charge(group, timers.nanoTime() - sentNanos, distanceNanos());
           return result;
@@ -45,13 +45,13 @@ final class GroupSteps {
 
   CompletableFuture<MoveResult> query(int group, long moveId, MoveQuery.Builder query) {
     ByteString bytes = query.setMoveId(moveId).build().toByteString();
-    boolean empty = query.hasSurvey() && query.getSurvey().getSlotsCount() == 0;
+    boolean isPing = query.hasSurvey() && query.getSurvey().getSlotsCount() == 0;
     long sentNanos = timers.nanoTime();
-    return parsed(group, calls.query(group, bytes, TIMEOUT_NANOS))
+    return parseResult(group, calls.query(group, bytes, TIMEOUT_NANOS))
         .thenApply(result -> {
           throttle.observe(group, result.getRequests());
-          if (empty) {
-            throttle.noteRoundTrip(group, timers.nanoTime() - sentNanos);
+          if (isPing) {
+            throttle.recordBaseline(group, timers.nanoTime() - sentNanos);
           } else {
             throttle.charge(group, timers.nanoTime() - sentNanos, distanceNanos());
           }
@@ -69,7 +69,8 @@ final class GroupSteps {
     return query(group, moveId, MoveQuery.newBuilder().setSurvey(survey));
   }
 
-  private CompletableFuture<MoveResult> parsed(int group, CompletableFuture<ByteString> answer) {
+  private CompletableFuture<MoveResult> parseResult(
+      int group, CompletableFuture<ByteString> answer) {
     return answer.handle((bytes, failure) -> {
       if (failure != null) {
         throw new MoveFailure(
@@ -90,7 +91,7 @@ final class GroupSteps {
    *
    * @throws MoveFailure if the group rejected the step
    */
-  MoveResult require(int group, MoveResult result) {
+  MoveResult requireOk(int group, MoveResult result) {
     if (result.getStatus() == MoveStatus.MOVE_STATUS_OK) {
       return result;
     }

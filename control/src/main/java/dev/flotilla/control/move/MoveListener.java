@@ -7,17 +7,17 @@ public interface MoveListener {
   MoveListener NONE = new MoveListener() {};
 
   /** Called when the target group serves the slots and the source group has deleted its copy. */
-  default void completed(Move move) {}
+  default void onCompleted(Move move) {}
 
   /** Called when an attempt was aborted or could not start. */
-  default void failed(Move move) {}
+  default void onFailed(Move move) {}
 
   /** Called when a move is delayed by the given time to leave capacity for clients. */
-  default void rested(long nanos) {}
+  default void onThrottled(long nanos) {}
 
   /**
    * Called when either group serves the slots again, with the time for which the handover blocked
    * their requests.
    */
-  default void paused(long nanos) {}
+  default void onPauseEnded(long nanos) {}
 }

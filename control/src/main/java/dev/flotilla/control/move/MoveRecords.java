@@ -51,14 +51,14 @@ final class MoveRecords {
     return Objects.requireNonNull(state);
   }
 
-  void learn(ClusterState next) {
+  void updateState(ClusterState next) {
     if (state == null || next.revision() >= state.revision()) {
       state = next;
     }
   }
 
   /** Returns the group's outgoing move, with its id filled in. */
-  Optional<Move> of(int source) {
+  Optional<Move> outgoingMove(int source) {
     return Optional.ofNullable(state().moves().get(source))
         .map(move ->
             move.getPhase() == MovePhase.MOVE_PHASE_COPYING
@@ -68,12 +68,12 @@ final class MoveRecords {
 
   /** Returns the move's current record, or empty if the move has ended. */
   Optional<Move> current(Move move) {
-    return of(move.getSource())
+    return outgoingMove(move.getSource())
         .filter(
             now -> now.getId() == move.getId() && now.getPhase() != MovePhase.MOVE_PHASE_WAITING);
   }
 
-  private boolean isIn(Move move, MovePhase phase) {
+  private boolean isInPhase(Move move, MovePhase phase) {
     return current(move).filter(now -> now.getPhase() == phase).isPresent();
   }
 
@@ -81,11 +81,11 @@ final class MoveRecords {
    * Checks that the metadata group is available, and completes with whether the move is neither
    * committed nor aborted yet.
    */
-  CompletableFuture<Boolean> confirm(Move move) {
+  CompletableFuture<Boolean> confirmUndecided(Move move) {
     return store
         .read()
-        .thenAccept(this::learn)
-        .thenApply(_ -> isIn(move, MovePhase.MOVE_PHASE_COPYING));
+        .thenAccept(this::updateState)
+        .thenApply(_ -> isInPhase(move, MovePhase.MOVE_PHASE_COPYING));
   }
 
   /**
@@ -95,11 +95,11 @@ final class MoveRecords {
   CompletableFuture<Optional<Move>> begin(Move move) {
     Move copying = move.toBuilder().setPhase(MovePhase.MOVE_PHASE_COPYING).build();
     return write(
-            (basis, change) -> {
+            (baseState, change) -> {
               if (canStart(move)
                   && move.getSlotsList().stream()
-                      .allMatch(slot -> basis.slots().groupOf(slot) == move.getSource())) {
-                requireGroups(change.put(copying), move);
+                      .allMatch(slot -> baseState.slots().groupOf(slot) == move.getSource())) {
+                requireGroupsUnchanged(change.put(copying), move);
               }
             })
         .thenApply(revision -> revision.map(id -> copying.toBuilder().setId(id).build()));
@@ -109,7 +109,7 @@ final class MoveRecords {
   CompletableFuture<?> postpone(Move move) {
     return write((_, change) -> {
       if (canStart(move)) {
-        requireGroups(change.put(waiting(move)), move);
+        requireGroupsUnchanged(change.put(asWaiting(move)), move);
       }
     });
   }
@@ -117,7 +117,7 @@ final class MoveRecords {
   private boolean canStart(Move move) {
     return exists(move.getSource())
         && exists(move.getTarget())
-        && of(move.getSource()).stream()
+        && outgoingMove(move.getSource()).stream()
             .allMatch(last -> last.getPhase() == MovePhase.MOVE_PHASE_WAITING);
   }
 
@@ -126,7 +126,7 @@ final class MoveRecords {
     return spec != null && spec.getState() != GroupState.GROUP_STATE_REMOVED;
   }
 
-  private static void requireGroups(StateChange change, Move move) {
+  private static void requireGroupsUnchanged(StateChange change, Move move) {
     change
         .requireUnchanged(StateKeys.SPECS + move.getSource())
         .requireUnchanged(StateKeys.SPECS + move.getTarget());
@@ -144,7 +144,7 @@ final class MoveRecords {
         move,
         MovePhase.MOVE_PHASE_COPYING,
         change -> {
-          ClusterLayout table = moved(state(), move, seal.getFrozenIndex());
+          ClusterLayout table = tableAfterMove(state(), move, seal.getFrozenIndex());
           change
               .put(table)
               .put(
@@ -157,7 +157,7 @@ final class MoveRecords {
         });
   }
 
-  private static ClusterLayout moved(ClusterState state, Move move, long frozenIndex) {
+  private static ClusterLayout tableAfterMove(ClusterState state, Move move, long frozenIndex) {
     long epoch = state.table().getEpoch() + 1;
     ClusterLayout.Builder table = state.table().toBuilder().setEpoch(epoch);
     move.getSlotsList().forEach(slot -> table.setSlotOwners(slot, move.getTarget()));
@@ -188,7 +188,7 @@ final class MoveRecords {
   }
 
   /** Records why a committed or aborted move cannot finish. */
-  CompletableFuture<?> report(Move move, String problem) {
+  CompletableFuture<?> recordProblem(Move move, String problem) {
     return writeIf(
         move, move.getPhase(), change -> change.put(move.toBuilder().setProblem(problem).build()));
   }
@@ -197,42 +197,42 @@ final class MoveRecords {
    * Ends a committed or aborted move, and records how long it blocked requests and the measured
    * migration rate. Completes with false if another coordinator has already ended the move.
    */
-  CompletableFuture<Boolean> end(Move move, long pauseNanos, Optional<Pace> pace) {
+  CompletableFuture<Boolean> end(Move move, long pauseNanos, Optional<Pace> rate) {
     long pauseMicros = TimeUnit.NANOSECONDS.toMicros(pauseNanos);
     return writeIf(
             move,
             move.getPhase(),
             change -> {
               if (move.getPhase() == MovePhase.MOVE_PHASE_ABORTED) {
-                change.put(waiting(move));
+                change.put(asWaiting(move));
               } else {
                 change.delete(StateKeys.MOVES + move.getSource());
               }
               state()
                   .resharding()
-                  .filter(last -> pace.isPresent() || pauseMicros > last.getLongestPauseMicros())
-                  .map(last -> noted(last, pauseMicros, pace))
+                  .filter(last -> rate.isPresent() || pauseMicros > last.getLongestPauseMicros())
+                  .map(last -> withStatistics(last, pauseMicros, rate))
                   .ifPresent(change::put);
             })
         .thenApply(Optional::isPresent);
   }
 
-  private static Resharding noted(Resharding last, long pauseMicros, Optional<Pace> pace) {
+  private static Resharding withStatistics(Resharding last, long pauseMicros, Optional<Pace> rate) {
     Resharding.Builder next = last.toBuilder();
-    pace.ifPresent(next::setPace);
+    rate.ifPresent(next::setPace);
     return next.setLongestPauseMicros(Math.max(pauseMicros, last.getLongestPauseMicros())).build();
   }
 
   /** Deletes the record of a waiting move that is no longer needed. */
-  CompletableFuture<?> forget(Move waiting) {
+  CompletableFuture<?> deleteWaiting(Move waiting) {
     return write((_, change) -> {
-      if (of(waiting.getSource()).equals(Optional.of(waiting))) {
+      if (outgoingMove(waiting.getSource()).equals(Optional.of(waiting))) {
         change.delete(StateKeys.MOVES + waiting.getSource());
       }
     });
   }
 
-  private static Move waiting(Move move) {
+  private static Move asWaiting(Move move) {
     return move.toBuilder()
         .setPhase(MovePhase.MOVE_PHASE_WAITING)
         .clearId()
@@ -243,40 +243,43 @@ final class MoveRecords {
   }
 
   private CompletableFuture<Optional<Long>> writeIf(
-      Move move, MovePhase phase, Consumer<StateChange> decide) {
+      Move move, MovePhase phase, Consumer<StateChange> buildChange) {
     return write((_, change) -> {
-      if (isIn(move, phase)) {
-        decide.accept(change);
+      if (isInPhase(move, phase)) {
+        buildChange.accept(change);
       }
     });
   }
 
   /**
-   * Queues a write. Completes with its revision, or empty if {@code decide} produced no change, as
-   * when an earlier attempt succeeded but its response was lost.
+   * Queues a write. Completes with its revision, or empty if {@code buildChange} produced no
+   * change, as when an earlier attempt succeeded but its response was lost.
    */
-  private CompletableFuture<Optional<Long>> write(BiConsumer<ClusterState, StateChange> decide) {
-    Write write = new Write(decide);
+  private CompletableFuture<Optional<Long>> write(
+      BiConsumer<ClusterState, StateChange> buildChange) {
+    Write write = new Write(buildChange);
     CompletableFuture<Optional<Long>> written =
-        lastWrite.thenCompose(_ -> Timers.until(write::attempt)).thenApply(_ -> write.revision);
+        lastWrite
+            .thenCompose(_ -> Timers.repeatUntilDone(write::attempt))
+            .thenApply(_ -> write.revision);
     lastWrite = written.exceptionally(_ -> Optional.empty());
     return written;
   }
 
   private final class Write {
-    private final BiConsumer<ClusterState, StateChange> decide;
+    private final BiConsumer<ClusterState, StateChange> buildChange;
     private Optional<Long> revision = Optional.empty();
     private boolean isStale;
     private int failures;
 
-    Write(BiConsumer<ClusterState, StateChange> decide) {
-      this.decide = decide;
+    Write(BiConsumer<ClusterState, StateChange> buildChange) {
+      this.buildChange = buildChange;
     }
 
     CompletableFuture<Boolean> attempt() {
       CompletableFuture<Boolean> done =
           isStale
-              ? store.read().thenAccept(MoveRecords.this::learn).thenCompose(_ -> commit())
+              ? store.read().thenAccept(MoveRecords.this::updateState).thenCompose(_ -> commit())
               : commit();
       isStale = true;
       return done.exceptionallyCompose(failure -> {
@@ -289,7 +292,7 @@ final class MoveRecords {
 
     private CompletableFuture<Boolean> commit() {
       StateChange change = new StateChange(state());
-      decide.accept(state(), change);
+      buildChange.accept(state(), change);
       if (change.isEmpty()) {
         return completedFuture(true);
       }

@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Schedules and runs the moves (slot migrations) that bring the slot table to {@link
- * ClusterState#wantedSlots()}. The mover runs on the metadata group's leader. Each move is chosen
+ * ClusterState#desiredSlots()}. The mover runs on the metadata group's leader. Each move is chosen
  * from the newest cluster state, so the desired state may change at any time. The mover stops when
  * its connections and timers stop invoking callbacks.
  */
@@ -38,7 +38,7 @@ public final class Mover {
    * The offset added to a move's failure count, so that retries of a whole move back off longer
    * than retries of a single step.
    */
-  private static final int BACKOFF_HEAD_START = 3;
+  private static final int BACKOFF_EXPONENT_OFFSET = 3;
 
   private final MoveOptions options;
   private final MoveContext context;
@@ -46,17 +46,17 @@ public final class Mover {
   private final PeriodicTask planning;
 
   // Both maps are keyed by source group.
-  private final SortedMap<Integer, Attempt> running = new TreeMap<>();
+  private final SortedMap<Integer, MoveAttempt> running = new TreeMap<>();
   private final Map<Integer, AttemptLimits> limits = new TreeMap<>();
 
   /**
    * The source groups that must not start a move, because they are backing off after a failure or
    * their record is being deleted.
    */
-  private final SortedSet<Integer> resting = new TreeSet<>();
+  private final SortedSet<Integer> suspended = new TreeSet<>();
 
   /** The groups for which the cached slot assignment of the consistent-hash ring was computed. */
-  private List<RingGroup> ringOf = List.of();
+  private List<RingGroup> cachedRingGroups = List.of();
 
   private @Nullable SlotTable ring;
   private long firstRevision;
@@ -74,8 +74,8 @@ public final class Mover {
             options.settings(),
             timers,
             throttle,
-            new MovePace(options.settings(), timers::nanoTime, options.wallMillis()),
-            new FreezeTurns(timers),
+            new MoveRateEstimator(options.settings(), timers::nanoTime, options.wallMillis()),
+            new FreezePermit(timers),
             new GroupSteps(groups, timers, throttle, this::nameOf),
             records);
   }
@@ -90,15 +90,15 @@ public final class Mover {
     if (firstRevision == 0) {
       firstRevision = state.revision();
     }
-    records.learn(state);
-    planSoon();
+    records.updateState(state);
+    schedulePlan();
   }
 
   /**
    * Schedules {@link #plan} asynchronously, because the caller may be a move's callback that is
    * already running inside that method.
    */
-  private void planSoon() {
+  private void schedulePlan() {
     if (!scheduled) {
       scheduled = true;
       context.timers().after(0, this::planOrRetry);
@@ -119,43 +119,43 @@ public final class Mover {
       return;
     }
     context.throttle().setFloorPercent(PlacementSettings.of(state.placement()).backgroundPercent());
-    Misplaced misplaced = new Misplaced(state, ring(state));
+    MisplacedSlots misplaced = new MisplacedSlots(state, ring(state));
     if (running.isEmpty() && misplaced.sources().isEmpty()) {
-      context.throttle().forget();
-      context.pace().forget();
+      context.throttle().reset();
+      context.rateEstimator().reset();
     }
     for (int source : state.moves().keySet()) {
       if (!running.containsKey(source)) {
-        records.of(source).ifPresent(move -> takeOver(move, misplaced));
+        records.outgoingMove(source).ifPresent(move -> takeOver(move, misplaced));
       }
     }
     for (int source : misplaced.sources()) {
       Move last = state.moves().get(source);
       if (running.size() < options.settings().parallelMoves()
           && !running.containsKey(source)
-          && !resting.contains(source)) {
-        start(source, last, misplaced.leaving(source));
+          && !suspended.contains(source)) {
+        start(source, last, misplaced.outgoingSlots(source));
       }
     }
   }
 
   private SlotTable ring(ClusterState state) {
     List<RingGroup> groups = state.ringGroups();
-    if (ring == null || !ringOf.equals(groups)) {
-      ringOf = groups;
-      ring = state.wantedSlots();
+    if (ring == null || !cachedRingGroups.equals(groups)) {
+      cachedRingGroups = groups;
+      ring = state.desiredSlots();
     }
     return ring;
   }
 
-  private void takeOver(Move move, Misplaced misplaced) {
+  private void takeOver(Move move, MisplacedSlots misplaced) {
     int source = move.getSource();
     if (move.getPhase() != MovePhase.MOVE_PHASE_WAITING) {
-      Attempt attempt = attempt(move);
+      MoveAttempt attempt = newAttempt(move);
       track(source, attempt, attempt.resume(move.getId() <= firstRevision));
-    } else if (!misplaced.leaving(source).containsKey(move.getTarget())
-        && !resting.contains(source)) {
-      rest(source, records.forget(move));
+    } else if (!misplaced.outgoingSlots(source).containsKey(move.getTarget())
+        && !suspended.contains(source)) {
+      suspend(source, records.deleteWaiting(move));
     }
   }
 
@@ -164,9 +164,10 @@ public final class Mover {
    *
    * @param last the record of the source's failed attempts, or null if there were none
    */
-  private void start(int source, @Nullable Move last, SortedMap<Integer, List<Integer>> leaving) {
+  private void start(
+      int source, @Nullable Move last, SortedMap<Integer, List<Integer>> slotsByTarget) {
     List<Integer> free =
-        leaving.keySet().stream()
+        slotsByTarget.keySet().stream()
             .filter(target -> running.values().stream().noneMatch(other -> other.occupies(target)))
             .toList();
     if (free.isEmpty()) {
@@ -180,48 +181,49 @@ public final class Mover {
                 .setStartedAtMillis(options.wallMillis().getAsLong());
     // Rotate through the targets, so that one that is down does not block the source's other moves.
     int target = free.get(move.getFailures() % free.size());
-    List<Integer> slots = leaving.getOrDefault(target, List.of());
+    List<Integer> slots = slotsByTarget.getOrDefault(target, List.of());
     int count = Math.min(slots.size(), limitsOf(source).maxSlots());
-    Attempt attempt = attempt(move.setTarget(target).addAllSlots(slots.subList(0, count)).build());
+    MoveAttempt attempt =
+        newAttempt(move.setTarget(target).addAllSlots(slots.subList(0, count)).build());
     track(source, attempt, attempt.begin());
   }
 
-  private Attempt attempt(Move move) {
-    return new Attempt(context, options.listener(), move, limitsOf(move.getSource()));
+  private MoveAttempt newAttempt(Move move) {
+    return new MoveAttempt(context, options.listener(), move, limitsOf(move.getSource()));
   }
 
   private AttemptLimits limitsOf(int source) {
-    return limits.getOrDefault(source, AttemptLimits.first(options.settings()));
+    return limits.getOrDefault(source, AttemptLimits.initial(options.settings()));
   }
 
-  private void track(int source, Attempt attempt, CompletableFuture<?> ended) {
+  private void track(int source, MoveAttempt attempt, CompletableFuture<?> ended) {
     running.put(source, attempt);
-    var _ = attempt.served().thenRun(this::planSoon);
+    var _ = attempt.slotsAvailable().thenRun(this::schedulePlan);
     var _ =
         ended.whenComplete((_, failure) -> {
           running.remove(source);
           limits.put(source, attempt.nextLimits());
-          int failures = records.of(source).map(Move::getFailures).orElse(0);
+          int failures = records.outgoingMove(source).map(Move::getFailures).orElse(0);
           if (failure != null) {
             LOG.error("event=mover-failed source={}", nameOf(source), failure);
-            rest(source, context.timers().sleep(MAX_BACKOFF_NANOS));
+            suspend(source, context.timers().sleep(MAX_BACKOFF_NANOS));
             return;
           }
           if (failures > 0) {
             Timers timers = context.timers();
-            long nanos = timers.backoffNanos(failures + BACKOFF_HEAD_START, MAX_BACKOFF_NANOS);
-            rest(source, timers.sleep(nanos));
+            long nanos = timers.backoffNanos(failures + BACKOFF_EXPONENT_OFFSET, MAX_BACKOFF_NANOS);
+            suspend(source, timers.sleep(nanos));
           }
-          planSoon();
+          schedulePlan();
         });
   }
 
-  private void rest(int source, CompletableFuture<?> until) {
-    resting.add(source);
+  private void suspend(int source, CompletableFuture<?> until) {
+    suspended.add(source);
     var _ =
         until.whenComplete((_, _) -> {
-          resting.remove(source);
-          planSoon();
+          suspended.remove(source);
+          schedulePlan();
         });
   }
 }

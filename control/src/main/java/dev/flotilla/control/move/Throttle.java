@@ -53,12 +53,12 @@ final class Throttle {
    * Discards the measurements when no slots are left to move, because they would be stale by the
    * next resharding.
    */
-  void forget() {
+  void reset() {
     rates.clear();
     roundTrips.clear();
   }
 
-  void noteRoundTrip(int group, long nanos) {
+  void recordBaseline(int group, long nanos) {
     RoundTrips known = roundTrips.get(group);
     roundTrips.put(group, new RoundTrips(nanos, known == null ? nanos : known.last()));
   }
@@ -68,21 +68,21 @@ final class Throttle {
    * behind client requests costs the clients nothing, and charging for it would stall moves in an
    * overloaded cluster.
    */
-  void charge(int group, long nanos, long distanceNanos) {
+  void charge(int group, long nanos, long networkRoundTripNanos) {
     RoundTrips trips = roundTrips.get(group);
-    long waitedNanos = trips == null ? 0 : Math.min(trips.last(), trips.previous());
+    long baselineNanos = trips == null ? 0 : Math.min(trips.last(), trips.previous());
     // Use the busiest group's rate, because the replicas of an idle target often share machines
     // with those of a busy source.
     double busiest = rates.keySet().stream().mapToDouble(id -> rateOf(id, 0)).max().orElse(0);
     // The network time to the leader, and from there to a majority, is never counted as work.
-    long travelNanos = Math.min(waitedNanos, 2 * distanceNanos);
-    long leastNanos = Math.max(0, nanos - travelNanos) / MIN_COST_DIVISOR;
-    budget.spend(Math.max(nanos - waitedNanos, leastNanos), busiest);
+    long networkNanos = Math.min(baselineNanos, 2 * networkRoundTripNanos);
+    long minCostNanos = Math.max(0, nanos - networkNanos) / MIN_COST_DIVISOR;
+    budget.spend(Math.max(nanos - baselineNanos, minCostNanos), busiest);
   }
 
-  private double rateOf(int group, double unknown) {
+  private double rateOf(int group, double defaultRate) {
     RequestRate rate = rates.get(group);
-    return rate == null ? unknown : rate.perSecond().orElse(unknown);
+    return rate == null ? defaultRate : rate.perSecond().orElse(defaultRate);
   }
 
   /**
@@ -90,7 +90,7 @@ final class Throttle {
    * unknown, a source counts as loaded, which lasts for a few steps. A target with an unknown rate
    * counts as idle, because it is sampled only once per move.
    */
-  boolean isLoaded(Move move) {
+  boolean isUnderLoad(Move move) {
     double source = rateOf(move.getSource(), BackgroundBudget.BUSY_PER_SECOND);
     return budget.share(Math.max(source, rateOf(move.getTarget(), 0))) < 1;
   }
@@ -99,15 +99,15 @@ final class Throttle {
    * Returns a future that completes when the move may take its next step, which is immediately if
    * there is no load.
    */
-  CompletableFuture<@Nullable Void> rest(Move move) {
-    long latestNanos = timers.nanoTime() + BackgroundBudget.MAX_REST_NANOS;
+  CompletableFuture<@Nullable Void> awaitBudget(Move move) {
+    long deadlineNanos = timers.nanoTime() + BackgroundBudget.MAX_PAUSE_NANOS;
     // Check again after sleeping, because steps that were still in flight, including those of other
     // moves, extend the delay.
-    return Timers.until(() -> {
+    return Timers.repeatUntilDone(() -> {
       long nanos =
-          isLoaded(move) ? Math.min(budget.restNanos(), latestNanos - timers.nanoTime()) : 0;
+          isUnderLoad(move) ? Math.min(budget.pauseNanos(), deadlineNanos - timers.nanoTime()) : 0;
       if (nanos > 0) {
-        listener.rested(nanos);
+        listener.onThrottled(nanos);
       }
       return timers.sleep(nanos).thenApply(_ -> nanos <= 0);
     });

@@ -50,7 +50,8 @@ final class Timers {
    * Repeats the step until it yields true or fails. Memory use does not grow with the number of
    * iterations.
    */
-  static CompletableFuture<@Nullable Void> until(Supplier<CompletableFuture<Boolean>> step) {
+  static CompletableFuture<@Nullable Void> repeatUntilDone(
+      Supplier<CompletableFuture<Boolean>> step) {
     CompletableFuture<@Nullable Void> done = new CompletableFuture<>();
     repeat(step, done);
     return done;

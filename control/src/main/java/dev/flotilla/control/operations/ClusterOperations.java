@@ -5,7 +5,7 @@ import dev.flotilla.client.meta.MetaException;
 import dev.flotilla.control.NodeCalls;
 import dev.flotilla.control.NodeReports;
 import dev.flotilla.control.quota.QuotaReport;
-import dev.flotilla.control.quota.QuotaSurvey;
+import dev.flotilla.control.quota.QuotaUsageCollector;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateStore;
 import dev.flotilla.proto.control.v1.NodeSpec;
@@ -45,7 +45,7 @@ public final class ClusterOperations {
     return store
         .read()
         .thenCompose(state ->
-            NodeReports.ask(state, nodes)
+            NodeReports.poll(state, nodes)
                 .thenApply(reports -> Overview.of(state, reports, wallMillis.getAsLong())));
   }
 
@@ -66,7 +66,7 @@ public final class ClusterOperations {
   }
 
   public CompletableFuture<ChangeResult> setWeight(String name, int weight, ChangeOptions options) {
-    return changeGroups(options, changes -> changes.weigh(name, weight));
+    return changeGroups(options, changes -> changes.setWeight(name, weight));
   }
 
   /** Moves the node's replicas to others, and then removes it. */
@@ -115,49 +115,52 @@ public final class ClusterOperations {
   }
 
   private CompletableFuture<PlacementReport> changePlacement(
-      boolean dryRun, Function<PlacementChanges, Decision> decide) {
-    return decided(
+      boolean dryRun, Function<PlacementChanges, PreparedChange> prepare) {
+    return commitWithRetries(
             1,
             dryRun,
             state ->
                 CompletableFuture.completedFuture(
-                    decide.apply(new PlacementChanges(requirePlanner(state)))))
-        .thenCompose(decision -> report(decision.change().result(), decision.result(dryRun)));
+                    prepare.apply(new PlacementChanges(requirePlanner(state)))))
+        .thenCompose(prepared -> report(prepared.change().result(), prepared.result(dryRun)));
   }
 
   private CompletableFuture<PlacementReport> report(ClusterState state, ChangeResult change) {
-    return NodeReports.ask(state, nodes)
+    return NodeReports.poll(state, nodes)
         .thenApply(reports -> PlacementReport.of(state, reports, wallMillis.getAsLong(), change));
   }
 
   /** Returns the quotas with their current usage. */
-  public CompletableFuture<QuotaReport> quotas(QuotaSurvey survey) {
+  public CompletableFuture<QuotaReport> quotas(QuotaUsageCollector usageCollector) {
     return store
         .read()
-        .thenCompose(survey::fetch)
+        .thenCompose(usageCollector::fetch)
         .thenApply(quotas -> new QuotaReport("", false, false, quotas));
   }
 
   /** Adds a quota, or replaces the quota that has the same key prefix. */
-  public CompletableFuture<QuotaReport> setQuota(Quota quota, boolean dryRun, QuotaSurvey survey) {
-    return changeQuotas(dryRun, survey, changes -> changes.set(quota));
+  public CompletableFuture<QuotaReport> setQuota(
+      Quota quota, boolean dryRun, QuotaUsageCollector usageCollector) {
+    return changeQuotas(dryRun, usageCollector, changes -> changes.set(quota));
   }
 
   public CompletableFuture<QuotaReport> removeQuota(
-      ByteString prefix, boolean dryRun, QuotaSurvey survey) {
-    return changeQuotas(dryRun, survey, changes -> changes.remove(prefix));
+      ByteString prefix, boolean dryRun, QuotaUsageCollector usageCollector) {
+    return changeQuotas(dryRun, usageCollector, changes -> changes.remove(prefix));
   }
 
   private CompletableFuture<QuotaReport> changeQuotas(
-      boolean dryRun, QuotaSurvey survey, Function<QuotaChanges, Decision> decide) {
-    return decided(
+      boolean dryRun,
+      QuotaUsageCollector usageCollector,
+      Function<QuotaChanges, PreparedChange> prepare) {
+    return commitWithRetries(
             1,
             dryRun,
-            state -> CompletableFuture.completedFuture(decide.apply(new QuotaChanges(state))))
-        .thenCompose(decision -> {
-          ChangeResult change = decision.result(dryRun);
-          return survey
-              .fetch(decision.change().result())
+            state -> CompletableFuture.completedFuture(prepare.apply(new QuotaChanges(state))))
+        .thenCompose(prepared -> {
+          ChangeResult change = prepared.result(dryRun);
+          return usageCollector
+              .fetch(prepared.change().result())
               .thenApply(all -> new QuotaReport(change.summary(), dryRun, change.changed(), all));
         });
   }
@@ -171,68 +174,70 @@ public final class ClusterOperations {
    * it.
    */
   public CompletableFuture<LimitsReport> raiseValueLimit(long bytes, boolean dryRun) {
-    return decided(
+    return commitWithRetries(
             1, dryRun, state -> CompletableFuture.completedFuture(LimitChanges.raise(state, bytes)))
-        .thenApply(decision ->
+        .thenApply(prepared ->
             LimitsReport.of(
-                decision.change().result(),
-                decision.summary(),
+                prepared.change().result(),
+                prepared.summary(),
                 dryRun,
-                decision.result(dryRun).changed()));
+                prepared.result(dryRun).changed()));
   }
 
   /** Registers a node that has started. Nothing is written if its record is already up to date. */
   public CompletableFuture<Void> register(NodeSpec node) {
-    return decided(
+    return commitWithRetries(
             1,
             false,
             state ->
                 CompletableFuture.completedFuture(
-                    new Decision(new NodeChanges(state).register(node), "", 0, 0, List.of())))
+                    new PreparedChange(new NodeChanges(state).register(node), "", 0, 0, List.of())))
         .thenAccept(_ -> {});
   }
 
   private CompletableFuture<ChangeResult> changeGroups(
-      ChangeOptions options, Function<GroupChanges, Decision> decide) {
+      ChangeOptions options, Function<GroupChanges, PreparedChange> prepare) {
     return change(
         options,
         (state, reports) ->
-            decide.apply(new GroupChanges(state, reports, options, wallMillis.getAsLong())));
+            prepare.apply(new GroupChanges(state, reports, options, wallMillis.getAsLong())));
   }
 
   private CompletableFuture<ChangeResult> change(
-      ChangeOptions options, BiFunction<ClusterState, NodeReports, Decision> decide) {
-    return decided(
+      ChangeOptions options, BiFunction<ClusterState, NodeReports, PreparedChange> prepare) {
+    return commitWithRetries(
             1,
             options.dryRun(),
             state ->
-                NodeReports.ask(state, nodes).thenApply(reports -> decide.apply(state, reports)))
-        .thenApply(decision -> decision.result(options.dryRun()));
+                NodeReports.poll(state, nodes).thenApply(reports -> prepare.apply(state, reports)))
+        .thenApply(prepared -> prepared.result(options.dryRun()));
   }
 
   /**
    * Computes a change from the current state and commits it, retrying on conflict. A dry run skips
    * the commit.
    */
-  private CompletableFuture<Decision> decided(
-      int number, boolean dryRun, Function<ClusterState, CompletableFuture<Decision>> decide) {
+  private CompletableFuture<PreparedChange> commitWithRetries(
+      int attempt,
+      boolean dryRun,
+      Function<ClusterState, CompletableFuture<PreparedChange>> prepare) {
     return store
         .read()
-        .thenCompose(state -> decide.apply(requireLevel(state)))
-        .thenCompose(decision -> {
-          if (dryRun || decision.change().isEmpty()) {
-            return CompletableFuture.completedFuture(decision);
+        .thenCompose(state -> prepare.apply(requireLevel(state)))
+        .thenCompose(prepared -> {
+          if (dryRun || prepared.change().isEmpty()) {
+            return CompletableFuture.completedFuture(prepared);
           }
           return store
-              .commit(decision.change())
+              .commit(prepared.change())
               .thenCompose(revision -> {
                 if (revision.isPresent()) {
-                  return CompletableFuture.completedFuture(decision);
+                  return CompletableFuture.completedFuture(prepared);
                 }
-                if (number == MAX_ATTEMPTS) {
+                if (attempt == MAX_ATTEMPTS) {
                   throw new MetaException(false, "other changes keep coming between; try again");
                 }
-                return decided(number + 1, false, decide);
+                return commitWithRetries(attempt + 1, false, prepare);
               });
         });
   }

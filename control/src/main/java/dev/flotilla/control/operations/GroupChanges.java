@@ -2,7 +2,7 @@ package dev.flotilla.control.operations;
 
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.control.NodeReports;
-import dev.flotilla.control.planner.NodeChoice;
+import dev.flotilla.control.planner.NodeSelector;
 import dev.flotilla.control.planner.PlacementSettings;
 import dev.flotilla.control.planner.SiteRule;
 import dev.flotilla.control.ring.RingGroup;
@@ -44,7 +44,7 @@ import java.util.stream.IntStream;
  */
 final class GroupChanges {
   private static final int MAX_ID = 65_535;
-  private static final int STURDY_VOTERS = 3;
+  private static final int MIN_FAULT_TOLERANT_VOTERS = 3;
   private static final Pattern TRAILING_NUMBER = Pattern.compile("\\d{1,5}$");
 
   private final ClusterState state;
@@ -63,39 +63,40 @@ final class GroupChanges {
         new StateChange(state).requireNoWrites(StateKeys.SPECS).requireNoWrites(StateKeys.NODES);
   }
 
-  Decision add(NewGroup wanted) {
-    Names.check(wanted.name());
+  PreparedChange add(NewGroup request) {
+    Names.check(request.name());
     GroupKind kind =
-        switch (wanted.kind().toLowerCase(Locale.ROOT)) {
+        switch (request.kind().toLowerCase(Locale.ROOT)) {
           case "kv" -> GroupKind.GROUP_KIND_KV;
           case "mvcc" -> GroupKind.GROUP_KIND_MVCC;
           default -> throw RefusedChange.invalid("The kind of a group is kv or mvcc.");
         };
-    if (wanted.weight() != 0) {
-      checkWeight(kind, wanted.weight());
+    if (request.weight() != 0) {
+      checkWeight(kind, request.weight());
     }
-    Optional<GroupSpec> existing = state.groupNamed(wanted.name());
+    Optional<GroupSpec> existing = state.groupNamed(request.name());
     if (existing.isPresent()) {
-      return addAgain(existing.get(), kind, wanted);
+      return addExisting(existing.get(), kind, request);
     }
-    List<NodeSpec> nodes = wanted.nodes().isEmpty() ? leastLoaded() : named(wanted.nodes());
+    List<NodeSpec> nodes =
+        request.nodes().isEmpty() ? leastLoaded() : resolveNodes(request.nodes());
     change.requireUnchanged(StateKeys.PLACEMENT);
     SiteRule sites = new SiteRule(PlacementSettings.of(state.placement()).sites());
     List<String> zones = nodes.stream().map(NodeSpec::getZone).toList();
-    Optional<String> majority = sites.majority(zones);
-    if (majority.isPresent() && wanted.nodes().isEmpty()) {
+    Optional<String> majority = sites.majoritySite(zones);
+    if (majority.isPresent() && request.nodes().isEmpty()) {
       throw RefusedChange.conflict(
           ("The site %s would hold a majority of the voters of %s. Start a node in another site,"
                   + " or choose the nodes with --nodes.")
-              .formatted(majority.get(), wanted.name()));
+              .formatted(majority.get(), request.name()));
     }
     GroupSpec.Builder spec =
         GroupSpec.newBuilder()
-            .setId(freeId(wanted.name(), kind))
-            .setName(wanted.name())
+            .setId(freeId(request.name(), kind))
+            .setName(request.name())
             .setKind(kind)
-            .setWeight(kind == GroupKind.GROUP_KIND_KV ? Math.max(1, wanted.weight()) : 0)
-            .setPinned(!wanted.nodes().isEmpty() && state.level() >= Levels.V0_3)
+            .setWeight(kind == GroupKind.GROUP_KIND_KV ? Math.max(1, request.weight()) : 0)
+            .setPinned(!request.nodes().isEmpty() && state.level() >= Levels.V0_3)
             .setState(GroupState.GROUP_STATE_FOUNDING);
     Members.Builder members = Members.newBuilder();
     for (NodeSpec node : nodes) {
@@ -116,27 +117,27 @@ final class GroupChanges {
             .setMembers(members)
             .build());
     List<String> names = nodes.stream().map(NodeSpec::getName).toList();
-    String warning = sites.warning(wanted.name(), zones).map(text -> " Then " + text).orElse("");
-    return decide(
-        "Add %s on %s.%s".formatted(wanted.name(), String.join(", ", names), warning), names);
+    String warning = sites.warning(request.name(), zones).map(text -> " Then " + text).orElse("");
+    return prepare(
+        "Add %s on %s.%s".formatted(request.name(), String.join(", ", names), warning), names);
   }
 
   /**
    * Handles a request to add a group that already exists. A matching request succeeds, and cancels
    * the removal of a draining group.
    */
-  private Decision addAgain(GroupSpec spec, GroupKind kind, NewGroup wanted) {
+  private PreparedChange addExisting(GroupSpec spec, GroupKind kind, NewGroup request) {
     List<String> nodes =
         state.members(spec.getId()).stream()
             .map(member -> Names.ofNode(state, member.getNode()))
             .toList();
     boolean draining = spec.getState() == GroupState.GROUP_STATE_DRAINING;
-    int weight = wanted.weight() == 0 ? spec.getWeight() : wanted.weight();
+    int weight = request.weight() == 0 ? spec.getWeight() : request.weight();
     if (isMeta(spec)
         || kind != spec.getKind()
         || (weight != spec.getWeight() && !draining)
-        || !(wanted.nodes().isEmpty()
-            || new TreeSet<>(wanted.nodes()).equals(new TreeSet<>(nodes)))) {
+        || !(request.nodes().isEmpty()
+            || new TreeSet<>(request.nodes()).equals(new TreeSet<>(nodes)))) {
       throw RefusedChange.conflict(
           "The name %s is in use: by a group of the kind %s%s on %s."
               .formatted(
@@ -146,7 +147,7 @@ final class GroupChanges {
                   String.join(", ", nodes)));
     }
     if (!draining) {
-      return decide(spec.getName() + " is there already.", List.of());
+      return prepare(spec.getName() + " is there already.", List.of());
     }
     change.put(
         spec.toBuilder()
@@ -154,22 +155,22 @@ final class GroupChanges {
             .setWeight(weight)
             .clearShare()
             .build());
-    return decide("Keep %s, which was being removed.".formatted(spec.getName()), List.of());
+    return prepare("Keep %s, which was being removed.".formatted(spec.getName()), List.of());
   }
 
-  Decision remove(String name, boolean deleteData) {
+  PreparedChange remove(String name, boolean deleteData) {
     if (state.groupNamed(name).isEmpty()
         && state.specs().values().stream().anyMatch(spec -> spec.getName().equals(name))) {
-      return decide(name + " is removed already.", List.of());
+      return prepare(name + " is removed already.", List.of());
     }
     GroupSpec spec = Names.findGroup(state, name);
     if (isMeta(spec)) {
       throw RefusedChange.conflict("meta holds the layout of the cluster, and cannot be removed.");
     }
     if (spec.getState() == GroupState.GROUP_STATE_DRAINING) {
-      return decide(name + " is being removed already.", List.of());
+      return prepare(name + " is being removed already.", List.of());
     }
-    boolean founding = spec.getState() == GroupState.GROUP_STATE_FOUNDING;
+    boolean bootstrapping = spec.getState() == GroupState.GROUP_STATE_FOUNDING;
     if (spec.getKind() == GroupKind.GROUP_KIND_MVCC && !deleteData) {
       throw RefusedChange.conflict(
           "%s is of the kind mvcc, so its keys cannot move. To delete them with it: --delete-data"
@@ -181,7 +182,7 @@ final class GroupChanges {
       throw RefusedChange.conflict(
           "%s is the last group of the kind kv, so its keys have nowhere to go.".formatted(name));
     }
-    if (founding || spec.getKind() == GroupKind.GROUP_KIND_MVCC) {
+    if (bootstrapping || spec.getKind() == GroupKind.GROUP_KIND_MVCC) {
       change.put(
           spec.toBuilder()
               .setState(GroupState.GROUP_STATE_REMOVED)
@@ -192,10 +193,10 @@ final class GroupChanges {
     } else {
       change.put(spec.toBuilder().setState(GroupState.GROUP_STATE_DRAINING).build());
     }
-    return decide("Remove %s.".formatted(name), List.of());
+    return prepare("Remove %s.".formatted(name), List.of());
   }
 
-  Decision weigh(String name, int weight) {
+  PreparedChange setWeight(String name, int weight) {
     GroupSpec spec = Names.findGroup(state, name);
     checkWeight(spec.getKind(), weight);
     if (spec.getState() == GroupState.GROUP_STATE_DRAINING) {
@@ -204,15 +205,15 @@ final class GroupChanges {
               .formatted(name, weight));
     }
     if (weight == spec.getWeight()) {
-      return decide("%s has the weight %s already.".formatted(name, weight), List.of());
+      return prepare("%s has the weight %s already.".formatted(name, weight), List.of());
     }
     change.put(spec.toBuilder().setWeight(weight).clearShare().build());
-    return decide(
+    return prepare(
         "Change the weight of %s from %s to %s.".formatted(name, spec.getWeight(), weight),
         List.of());
   }
 
-  private Decision decide(String summary, List<String> nodes) {
+  private PreparedChange prepare(String summary, List<String> nodes) {
     ClusterState after = change.result();
     PendingSlots transfers = PendingSlots.between(state.slots(), after.finalSlots(), reports);
     if (!change.isEmpty() && transfers.slots() > 0) {
@@ -225,7 +226,7 @@ final class GroupChanges {
               .setSlots(transfers.slots())
               .build());
     }
-    return new Decision(change, summary, transfers.slots(), transfers.bytes(), nodes);
+    return new PreparedChange(change, summary, transfers.slots(), transfers.bytes(), nodes);
   }
 
   private void checkLeaders(PendingSlots transfers) {
@@ -236,11 +237,12 @@ final class GroupChanges {
       }
       // An election is transient, so only the loss of a majority is a reason to reject the change.
       List<Member> voters = state.members(group).stream().filter(Member::getVoter).toList();
-      long answering = voters.stream().filter(voter -> reports.answers(voter.getNode())).count();
-      if (answering <= voters.size() / 2 && reports.leaderOf(group).isEmpty()) {
+      long reachable =
+          voters.stream().filter(voter -> reports.hasResponded(voter.getNode())).count();
+      if (reachable <= voters.size() / 2 && reports.leaderOf(group).isEmpty()) {
         throw RefusedChange.conflict(
             "Slots of %s would move, but only %s of its %s voters answer."
-                .formatted(spec.getName(), answering, voters.size()));
+                .formatted(spec.getName(), reachable, voters.size()));
       }
     }
   }
@@ -252,18 +254,18 @@ final class GroupChanges {
   private void checkDisks(ClusterState after, PendingSlots transfers) {
     SortedMap<Integer, Long> needed = new TreeMap<>();
     transfers
-        .bytesIn()
+        .incomingBytes()
         .forEach((group, bytes) ->
             after.members(group).forEach(m -> needed.merge(m.getNode(), bytes, Long::sum)));
     needed.forEach((node, bytes) -> {
       NodeStatus status = reports.nodes().get(node);
-      if (status != null && !NodeChoice.hasRoom(status, bytes)) {
+      if (status != null && !NodeSelector.hasDiskSpace(status, bytes)) {
         throw RefusedChange.conflict(
             "%s has too little disk space: %s MiB are free, and it needs %s MiB."
                 .formatted(
                     Names.ofNode(state, node),
                     status.getDiskUsableBytes() >> 20,
-                    Math.ceilDiv(bytes + NodeChoice.DISK_MARGIN_BYTES, 1 << 20)));
+                    Math.ceilDiv(bytes + NodeSelector.DISK_MARGIN_BYTES, 1 << 20)));
       }
     });
   }
@@ -272,13 +274,13 @@ final class GroupChanges {
     if (state.movesAllowed()) {
       return;
     }
-    SortedSet<String> old = new TreeSet<>();
-    reports.nodes().values().forEach(node -> old.addAll(node.getOldClientsList()));
-    if (!old.isEmpty() && !options.force()) {
+    SortedSet<String> oldClients = new TreeSet<>();
+    reports.nodes().values().forEach(node -> oldClients.addAll(node.getOldClientsList()));
+    if (!oldClients.isEmpty() && !options.force()) {
       throw RefusedChange.conflict(
           ("Clients of 0.1 are connected from %s. They stop working when the first slot moves:"
                   + " update their jar, or go on with --force.")
-              .formatted(String.join(", ", old.stream().limit(10).toList())));
+              .formatted(String.join(", ", oldClients.stream().limit(10).toList())));
     }
     change.put(ClusterLevel.newBuilder().setLevel(state.level()).setMovesAllowed(true).build());
   }
@@ -292,19 +294,20 @@ final class GroupChanges {
     List<Integer> sizes =
         state.specs().values().stream()
             .filter(GroupChanges::isOnRing)
-            .map(this::voters)
+            .map(this::voterCount)
             .sorted()
             .toList();
-    Optional<Integer> sturdy = sizes.stream().filter(size -> size >= STURDY_VOTERS).findFirst();
-    int wanted = sturdy.orElse(STURDY_VOTERS);
-    NodeChoice choice = new NodeChoice(state, reports);
+    Optional<Integer> faultTolerantSize =
+        sizes.stream().filter(size -> size >= MIN_FAULT_TOLERANT_VOTERS).findFirst();
+    int desiredCount = faultTolerantSize.orElse(MIN_FAULT_TOLERANT_VOTERS);
+    NodeSelector selector = new NodeSelector(state, reports);
     SequencedMap<Integer, NodeSpec> chosen = new LinkedHashMap<>();
-    for (int i = 0; i < wanted; i++) {
-      choice.next(chosen.keySet(), 0).ifPresent(node -> chosen.put(node.getId(), node));
+    for (int i = 0; i < desiredCount; i++) {
+      selector.selectNext(chosen.keySet(), 0).ifPresent(node -> chosen.put(node.getId(), node));
     }
     int count =
-        chosen.size() == wanted || sturdy.isPresent() || sizes.isEmpty()
-            ? wanted
+        chosen.size() == desiredCount || faultTolerantSize.isPresent() || sizes.isEmpty()
+            ? desiredCount
             : sizes.getFirst();
     if (chosen.size() < count) {
       throw RefusedChange.conflict(
@@ -318,11 +321,11 @@ final class GroupChanges {
         .toList();
   }
 
-  private int voters(GroupSpec spec) {
+  private int voterCount(GroupSpec spec) {
     return Math.max(1, (int) state.members(spec.getId()).stream().filter(Member::getVoter).count());
   }
 
-  private List<NodeSpec> named(List<String> names) {
+  private List<NodeSpec> resolveNodes(List<String> names) {
     SortedMap<Integer, NodeSpec> nodes = new TreeMap<>();
     for (String name : names) {
       Names.check(name);
@@ -342,7 +345,7 @@ final class GroupChanges {
         throw RefusedChange.conflict(
             name + " does not answer, and a group is founded by all its nodes together.");
       }
-      if (!hasRoom(node)) {
+      if (!hasDiskSpace(node)) {
         throw RefusedChange.conflict(name + " has too little disk space.");
       }
     }
@@ -360,8 +363,11 @@ final class GroupChanges {
         .isPresent();
   }
 
-  private boolean hasRoom(NodeSpec node) {
-    return reports.of(node.getId()).filter(status -> NodeChoice.hasRoom(status, 0)).isPresent();
+  private boolean hasDiskSpace(NodeSpec node) {
+    return reports
+        .of(node.getId())
+        .filter(status -> NodeSelector.hasDiskSpace(status, 0))
+        .isPresent();
   }
 
   /**

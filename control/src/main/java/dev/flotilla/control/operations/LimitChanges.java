@@ -16,20 +16,20 @@ import java.util.List;
 final class LimitChanges {
   private LimitChanges() {}
 
-  static Decision raise(ClusterState state, long bytes) {
+  static PreparedChange raise(ClusterState state, long bytes) {
     if (bytes < 1 || bytes > ValueLimits.MAX_BYTES) {
       throw RefusedChange.invalid(
           "The limit of a value is from 1 to %s.".formatted(Sizes.format(ValueLimits.MAX_BYTES)));
     }
-    int wanted = state.wantedValueLimit();
-    if (bytes < wanted) {
+    int currentTarget = state.desiredValueLimit();
+    if (bytes < currentTarget) {
       throw RefusedChange.conflict(
           ("The limit is %s, and cannot fall. To refuse larger values all the same, set"
                   + " limits.value-bytes in the cluster file.")
-              .formatted(Sizes.format(wanted)));
+              .formatted(Sizes.format(currentTarget)));
     }
     StateChange change = new StateChange(state);
-    if (bytes > wanted) {
+    if (bytes > currentTarget) {
       if (state.level() < Levels.V0_5) {
         throw RefusedChange.conflict(
             "The cluster can still go back to 0.4, which cannot raise its limit. Once all processes"
@@ -37,8 +37,11 @@ final class LimitChanges {
       }
       change
           .requireUnchanged(StateKeys.SETTINGS)
-          .put(StateKeys.RAISE, RaiseValueLimit.newBuilder().setMaxValueBytes((int) bytes).build());
+          .put(
+              StateKeys.PENDING_VALUE_LIMIT,
+              RaiseValueLimit.newBuilder().setMaxValueBytes((int) bytes).build());
     }
-    return new Decision(change, "A value may have " + Sizes.format(bytes) + ".", 0, 0, List.of());
+    return new PreparedChange(
+        change, "A value may have " + Sizes.format(bytes) + ".", 0, 0, List.of());
   }
 }

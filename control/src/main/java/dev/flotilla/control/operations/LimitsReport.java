@@ -24,11 +24,11 @@ public record LimitsReport(
     @Nullable Integer fileValueBytes) {
 
   static LimitsReport of(ClusterState state, String summary, boolean dryRun, boolean changed) {
-    int wanted = state.wantedValueLimit();
+    int wanted = state.desiredValueLimit();
     return new LimitsReport(summary, dryRun, changed, state.valueLimit(), wanted, null);
   }
 
-  public LimitsReport withFile(int bytes) {
+  public LimitsReport withFileValueBytes(int bytes) {
     return new LimitsReport(summary, dryRun, changed, valueBytes, wantedValueBytes, bytes);
   }
 }

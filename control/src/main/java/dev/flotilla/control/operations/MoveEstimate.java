@@ -23,10 +23,10 @@ final class MoveEstimate {
    *
    * @param level the feature level (the cluster-wide version)
    */
-  static long seconds(Resharding change, int level, int slotsLeft, long nowMillis) {
-    Pace pace = change.getPace();
-    if (pace.getSlots() > 0 && nowMillis - pace.getMeasuredAtMillis() < STALE_MILLIS) {
-      return Math.ceilDiv(pace.getMillis() * slotsLeft, pace.getSlots() * 1_000);
+  static long remainingSeconds(Resharding change, int level, int slotsLeft, long nowMillis) {
+    Pace rate = change.getPace();
+    if (rate.getSlots() > 0 && nowMillis - rate.getMeasuredAtMillis() < STALE_MILLIS) {
+      return Math.ceilDiv(rate.getMillis() * slotsLeft, rate.getSlots() * 1_000);
     }
     // The mean rate counts outages as working time, so it is used only while the coordinator may
     // run a release that records no recent rate.

@@ -1,7 +1,7 @@
 package dev.flotilla.control.operations;
 
 import dev.flotilla.control.NodeReports;
-import dev.flotilla.control.planner.NodeChoice;
+import dev.flotilla.control.planner.NodeSelector;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateChange;
 import dev.flotilla.control.state.StateKeys;
@@ -52,11 +52,11 @@ final class NodeChanges {
           "The id %s belongs to %s. Give %s a name that ends with another number."
               .formatted(node.getId(), known.getName(), node.getName()));
     }
-    Optional<NodeSpec> namesake = state.nodeNamed(node.getName());
-    if (namesake.isPresent() && namesake.get().getId() != node.getId()) {
+    Optional<NodeSpec> nodeWithSameName = state.nodeNamed(node.getName());
+    if (nodeWithSameName.isPresent() && nodeWithSameName.get().getId() != node.getId()) {
       throw RefusedChange.conflict(
           "The name %s belongs to the node with the id %s."
-              .formatted(node.getName(), namesake.get().getId()));
+              .formatted(node.getName(), nodeWithSameName.get().getId()));
     }
     NodeSpec.Builder record =
         known != null
@@ -76,14 +76,14 @@ final class NodeChanges {
     return record.build().equals(known) ? change : change.put(record.build());
   }
 
-  Decision remove(String name, NodeReports reports) {
+  PreparedChange remove(String name, NodeReports reports) {
     if (state.nodeNamed(name).isEmpty()
         && state.nodes().values().stream().anyMatch(node -> node.getName().equals(name))) {
-      return new Decision(change, name + " is removed already.", 0, 0, List.of());
+      return new PreparedChange(change, name + " is removed already.", 0, 0, List.of());
     }
     NodeSpec node = find(name);
     boolean draining = node.getState() == NodeState.NODE_STATE_DRAINING;
-    NodeChoice choice = new NodeChoice(state, reports);
+    NodeSelector selector = new NodeSelector(state, reports);
     SortedSet<String> targets = new TreeSet<>();
     long bytes = 0;
     for (GroupLayout group : state.groups().values()) {
@@ -98,69 +98,72 @@ final class NodeChanges {
       }
       checkMajority(group, reports);
       NodeSpec target =
-          choice
-              .instead(node.getId(), others, size)
-              .orElseThrow(() -> nowhereToGo(choice, group.getName(), node, others));
+          selector
+              .selectReplacement(node.getId(), others, size)
+              .orElseThrow(() -> noDestinationError(selector, group.getName(), node, others));
       targets.add(target.getName());
     }
     if (draining) {
-      return new Decision(change, name + " is being removed already.", 0, bytes, List.of());
+      return new PreparedChange(change, name + " is being removed already.", 0, bytes, List.of());
     }
-    state.specs().values().forEach(group -> checkEarlierRemovals(node, group, choice.available()));
+    state
+        .specs()
+        .values()
+        .forEach(group -> checkEarlierRemovals(node, group, selector.available()));
     change.requireNoWrites(StateKeys.SPECS);
     change.put(node.toBuilder().setState(NodeState.NODE_STATE_DRAINING).build());
     String summary =
         targets.isEmpty()
             ? "Remove %s, which has no replica.".formatted(name)
             : "Remove %s; its replicas go to %s.".formatted(name, String.join(", ", targets));
-    return new Decision(change, summary, 0, bytes, List.copyOf(targets));
+    return new PreparedChange(change, summary, 0, bytes, List.copyOf(targets));
   }
 
-  private static RefusedChange nowhereToGo(
-      NodeChoice choice, String group, NodeSpec node, SortedSet<Integer> others) {
-    String why =
-        choice
-            .keptFromMajority(group, node.getId(), others)
+  private static RefusedChange noDestinationError(
+      NodeSelector selector, String group, NodeSpec node, SortedSet<Integer> others) {
+    String reason =
+        selector
+            .explainSiteConflict(group, node.getId(), others)
             .map(rule -> rule + ", or move the replica with flotilla members replace.")
             .orElse(
                 "no other node answers, has disk space and is not in that group yet. Start another"
                     + " node first.");
     return RefusedChange.conflict(
-        "The replica of %s on %s has nowhere to go: %s".formatted(group, node.getName(), why));
+        "The replica of %s on %s has nowhere to go: %s".formatted(group, node.getName(), reason));
   }
 
   /**
    * Marks the node as paused for maintenance, so that its leaderships move away and its replicas
    * are not replaced.
    */
-  Decision pause(String name) {
+  PreparedChange pause(String name) {
     NodeSpec node = find(name);
     if (node.getState() == NodeState.NODE_STATE_DRAINING) {
       throw RefusedChange.conflict(
           "%1$s is being removed. To keep it: flotilla nodes resume %1$s".formatted(name));
     }
     if (node.getPaused()) {
-      return new Decision(change, name + " is paused already.", 0, 0, List.of());
+      return new PreparedChange(change, name + " is paused already.", 0, 0, List.of());
     }
     change.put(node.toBuilder().setPaused(true).build());
     String summary =
         "Pause %s: its leaderships move, and its replicas are not replaced.".formatted(name);
-    return new Decision(change, summary, 0, 0, List.of());
+    return new PreparedChange(change, summary, 0, 0, List.of());
   }
 
   /**
    * Ends a node's pause or cancels its draining. Replicas that have already moved away do not
    * return immediately.
    */
-  Decision resume(String name) {
+  PreparedChange resume(String name) {
     NodeSpec node = find(name);
     boolean draining = node.getState() == NodeState.NODE_STATE_DRAINING;
     if (!draining && !node.getPaused()) {
-      return new Decision(change, name + " is active already.", 0, 0, List.of());
+      return new PreparedChange(change, name + " is active already.", 0, 0, List.of());
     }
     change.put(node.toBuilder().setState(NodeState.NODE_STATE_ACTIVE).clearPaused().build());
     String summary = draining ? "Keep %s, which was being removed." : "End the pause of %s.";
-    return new Decision(change, summary.formatted(name), 0, 0, List.of());
+    return new PreparedChange(change, summary.formatted(name), 0, 0, List.of());
   }
 
   /**
@@ -187,11 +190,11 @@ final class NodeChanges {
 
   private void checkMajority(GroupLayout group, NodeReports reports) {
     List<Member> voters = state.members(group.getId()).stream().filter(Member::getVoter).toList();
-    long answering = voters.stream().filter(voter -> reports.answers(voter.getNode())).count();
-    if (answering <= voters.size() / 2 && reports.leaderOf(group.getId()).isEmpty()) {
+    long reachable = voters.stream().filter(voter -> reports.hasResponded(voter.getNode())).count();
+    if (reachable <= voters.size() / 2 && reports.leaderOf(group.getId()).isEmpty()) {
       throw RefusedChange.conflict(
           "The members of %s would change, but only %s of its %s voters answer."
-              .formatted(group.getName(), answering, voters.size()));
+              .formatted(group.getName(), reachable, voters.size()));
     }
   }
 

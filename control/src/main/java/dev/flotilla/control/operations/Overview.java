@@ -126,7 +126,7 @@ public record Overview(
 
   /** Builds the overview as of the given wall-clock time. */
   public static Overview of(ClusterState state, NodeReports reports, long nowMillis) {
-    HealthView health = HealthView.observed(state, reports);
+    HealthView health = HealthView.fromPoll(state, reports);
     return new Overview(
         state.level(),
         state.slots().epoch(),
@@ -135,7 +135,7 @@ public record Overview(
             .map(node -> node(state, reports, health, node))
             .toList(),
         progress(state, reports, health, nowMillis),
-        SiteSurvey.of(state, reports),
+        SiteLossAnalysis.of(state, reports),
         SiteRoundTrip.of(state, reports));
   }
 
@@ -147,7 +147,8 @@ public record Overview(
   private static Group group(ClusterState state, NodeReports reports, GroupLayout group) {
     int id = group.getId();
     GroupSpec spec = state.specs().get(id);
-    ReplicaStatus newest = reports.newestOf(id).orElse(ReplicaStatus.getDefaultInstance());
+    ReplicaStatus newest =
+        reports.mostAdvancedReplica(id).orElse(ReplicaStatus.getDefaultInstance());
     return new Group(
         id,
         group.getName(),
@@ -167,11 +168,11 @@ public record Overview(
     NodeStatus status = reports.of(id).orElse(NodeStatus.getDefaultInstance());
     return new Node(
         id,
-        spec == null && reports.answers(id) ? status.getName() : Names.ofNode(state, id),
+        spec == null && reports.hasResponded(id) ? status.getName() : Names.ofNode(state, id),
         spec == null ? state.addresses().getOrDefault(id, "") : spec.getAddress(),
         spec == null ? "" : spec.getZone(),
         spec == null ? "active" : Names.stateOf(spec),
-        reports.answers(id),
+        reports.hasResponded(id),
         state.groups().values().stream()
             .filter(group -> state.hostsOf(group.getId()).contains(id))
             .map(GroupLayout::getName)
@@ -196,10 +197,10 @@ public record Overview(
         }
       }
     }
-    long seconds = MoveEstimate.seconds(last, state.level(), left.slots(), nowMillis);
+    long seconds = MoveEstimate.remainingSeconds(last, state.level(), left.slots(), nowMillis);
     List<RunningMove> moves =
         state.moves().values().stream().map(move -> move(state, move, nowMillis)).toList();
-    List<String> steps = OpenSteps.of(state, reports, health, nowMillis);
+    List<String> steps = PendingTopologyChanges.describe(state, reports, health, nowMillis);
     boolean done = left.slots() == 0 && moves.isEmpty() && steps.isEmpty();
     return new Progress(
         done, total, left.slots(), bytes, seconds, moves, steps, last.getLongestPauseMicros());

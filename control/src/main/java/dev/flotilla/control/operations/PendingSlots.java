@@ -11,11 +11,11 @@ import java.util.TreeSet;
 /**
  * A summary of the slots that must be migrated to get from one slot table to another.
  *
- * @param bytesIn the estimated bytes that each group will receive, assuming that a source group's
- *     data is spread evenly over its slots
+ * @param incomingBytes the estimated bytes that each group will receive, assuming that a source
+ *     group's data is spread evenly over its slots
  * @param groups the groups that send or receive slots
  */
-record PendingSlots(int slots, SortedMap<Integer, Long> bytesIn, SortedSet<Integer> groups) {
+record PendingSlots(int slots, SortedMap<Integer, Long> incomingBytes, SortedSet<Integer> groups) {
 
   static PendingSlots between(SlotTable from, SlotTable to, NodeReports reports) {
     SortedMap<Integer, Double> bytesPerSlot = new TreeMap<>();
@@ -31,14 +31,14 @@ record PendingSlots(int slots, SortedMap<Integer, Long> bytesIn, SortedSet<Integ
         arriving.merge(to.groupOf(slot), bytes, Double::sum);
       }
     }
-    SortedMap<Integer, Long> bytesIn = new TreeMap<>();
-    arriving.forEach((group, bytes) -> bytesIn.put(group, Math.round(bytes)));
+    SortedMap<Integer, Long> incomingBytes = new TreeMap<>();
+    arriving.forEach((group, bytes) -> incomingBytes.put(group, Math.round(bytes)));
     SortedSet<Integer> groups = new TreeSet<>(bytesPerSlot.keySet());
-    groups.addAll(bytesIn.keySet());
-    return new PendingSlots(slots, bytesIn, groups);
+    groups.addAll(incomingBytes.keySet());
+    return new PendingSlots(slots, incomingBytes, groups);
   }
 
   long bytes() {
-    return bytesIn.values().stream().mapToLong(Long::longValue).sum();
+    return incomingBytes.values().stream().mapToLong(Long::longValue).sum();
   }
 }

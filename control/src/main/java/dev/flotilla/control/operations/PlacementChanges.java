@@ -29,12 +29,12 @@ final class PlacementChanges {
   }
 
   /** Sets all the given settings, or none if any is invalid. */
-  Decision set(Map<String, String> settings) {
+  PreparedChange set(Map<String, String> settings) {
     if (settings.isEmpty()) {
       throw RefusedChange.invalid("Name a setting, as in dead-after=5m.");
     }
     store(settings);
-    return decision(
+    return prepare(
         settings.entrySet().stream()
             .map(each ->
                 each.getKey()
@@ -43,22 +43,22 @@ final class PlacementChanges {
             .collect(Collectors.joining(", ", "Set ", ".")));
   }
 
-  Decision pause(boolean paused) {
+  PreparedChange pause(boolean paused) {
     boolean before = PlacementSettings.of(state.placement()).paused();
     store(Map.of("paused", Boolean.toString(paused)));
     if (before == paused) {
-      return decision(paused ? "Placement is paused already." : "Placement runs already.");
+      return prepare(paused ? "Placement is paused already." : "Placement runs already.");
     }
-    return decision(
+    return prepare(
         paused
             ? "Pause placement: steps that run will finish, and only drains start."
             : "Resume placement.");
   }
 
-  private void store(Map<String, String> given) {
+  private void store(Map<String, String> updates) {
     Placement stored = state.placement();
     PlacementSettings settings = PlacementSettings.of(stored);
-    for (Map.Entry<String, String> each : given.entrySet()) {
+    for (Map.Entry<String, String> each : updates.entrySet()) {
       try {
         settings = settings.with(each.getKey(), each.getValue());
       } catch (IllegalArgumentException e) {
@@ -69,11 +69,11 @@ final class PlacementChanges {
                     key.substring(0, Math.min(key.length(), MAX_SHOWN_CHARS)), e.getMessage()));
       }
     }
-    if (given.containsKey("sites") && !settings.sites().isEmpty()) {
+    if (updates.containsKey("sites") && !settings.sites().isEmpty()) {
       checkSites(settings.sites());
     }
-    if (!settings.into(stored).equals(stored)) {
-      change.put(StateKeys.PLACEMENT, settings.into(stored));
+    if (!settings.storeIn(stored).equals(stored)) {
+      change.put(StateKeys.PLACEMENT, settings.storeIn(stored));
     }
   }
 
@@ -109,20 +109,20 @@ final class PlacementChanges {
     }
   }
 
-  Decision pin(String name, boolean pinned) {
+  PreparedChange pin(String name, boolean pinned) {
     GroupSpec spec = Names.findGroup(state, name);
     if (spec.getPinned() == pinned) {
-      return decision(name + (pinned ? " is pinned already." : " is not pinned."));
+      return prepare(name + (pinned ? " is pinned already." : " is not pinned."));
     }
     change.put(spec.toBuilder().setPinned(pinned).build());
     String summary =
         pinned
             ? "Pin %s: only repairs and drains move its replicas."
             : "Unpin %s: the planner may move its replicas.";
-    return decision(summary.formatted(name));
+    return prepare(summary.formatted(name));
   }
 
-  private Decision decision(String summary) {
-    return new Decision(change, summary, 0, 0, List.of());
+  private PreparedChange prepare(String summary) {
+    return new PreparedChange(change, summary, 0, 0, List.of());
   }
 }

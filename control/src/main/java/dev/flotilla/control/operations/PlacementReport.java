@@ -71,14 +71,14 @@ public record PlacementReport(
    */
   static PlacementReport of(
       ClusterState state, NodeReports reports, long nowMillis, ChangeResult change) {
-    Plan plan = Planner.plan(state, reports, HealthView.observed(state, reports), nowMillis);
+    Plan plan = Planner.plan(state, reports, HealthView.fromPoll(state, reports), nowMillis);
     PlacementSettings settings = PlacementSettings.of(state.placement());
     List<Step> steps =
         Stream.concat(
                 plan.running().stream().map(step -> step(state, step, "running", nowMillis)),
                 plan.steps().stream()
                     .map(step ->
-                        step(state, step, step.waits() ? "waiting" : "starting", nowMillis)))
+                        step(state, step, step.isWaiting() ? "waiting" : "starting", nowMillis)))
             .limit(MAX_STEPS)
             .toList();
     return new PlacementReport(

@@ -21,7 +21,7 @@ import java.util.regex.Pattern;
  */
 final class QuotaChanges {
   private static final String REDIS = "redis/";
-  private static final Pattern IN_DATABASE_NUMBER = Pattern.compile(REDIS + "[0-9]+");
+  private static final Pattern ENDS_IN_DATABASE_NUMBER = Pattern.compile(REDIS + "[0-9]+");
   private static final Pattern IN_DATABASE = Pattern.compile(REDIS + "[0-9]+/.*", Pattern.DOTALL);
 
   private final ClusterState state;
@@ -37,14 +37,16 @@ final class QuotaChanges {
     state.quotas().forEach(quota -> quotas.put(quota.getPrefix(), quota));
   }
 
-  Decision set(Quota quota) {
-    String name = nameOf(quota.getPrefix());
+  PreparedChange set(Quota quota) {
+    String name = validateAndQuote(quota.getPrefix());
     check(quota, quota.getPrefix().toStringUtf8());
     for (ByteString other : quotas.keySet()) {
       if (!other.equals(quota.getPrefix())
           && (other.startsWith(quota.getPrefix()) || quota.getPrefix().startsWith(other))) {
         throw RefusedChange.conflict(
-            "No quota may lie within another, and there is one on " + nameOf(other) + ".");
+            "No quota may lie within another, and there is one on "
+                + validateAndQuote(other)
+                + ".");
       }
     }
     if (quota.getOnlyVolatile() && state.level() < Levels.V0_6) {
@@ -65,13 +67,13 @@ final class QuotaChanges {
     if (quotas.size() > QuotaLimits.MAX_QUOTAS) {
       throw RefusedChange.conflict("A cluster has at most " + QuotaLimits.MAX_QUOTAS + " quotas.");
     }
-    return decision(
+    return prepare(
         !stored.equals(old),
         "The keys under %s may have %d bytes. Beyond that, %s."
-            .formatted(name, quota.getBytes(), policyOf(quota)));
+            .formatted(name, quota.getBytes(), describePolicy(quota)));
   }
 
-  private static String policyOf(Quota quota) {
+  private static String describePolicy(Quota quota) {
     if (quota.getOnlyVolatile()) {
       return "those with a TTL that were unused for longest are deleted";
     }
@@ -84,7 +86,7 @@ final class QuotaChanges {
     if (quota.getBytes() < 1) {
       throw RefusedChange.invalid("A quota has at least one byte.");
     }
-    if (IN_DATABASE_NUMBER.matcher(prefix).matches()) {
+    if (ENDS_IN_DATABASE_NUMBER.matcher(prefix).matches()) {
       throw RefusedChange.invalid(
           "'%s' ends inside the number of a Redis database. For that database, write %s/."
               .formatted(prefix, prefix));
@@ -101,16 +103,16 @@ final class QuotaChanges {
     }
   }
 
-  Decision remove(ByteString prefix) {
-    String name = nameOf(prefix);
+  PreparedChange remove(ByteString prefix) {
+    String name = validateAndQuote(prefix);
     if (quotas.remove(prefix) == null) {
       throw RefusedChange.notFound("There is no quota on " + name + ".");
     }
-    return decision(true, "The keys under " + name + " have no quota any more.");
+    return prepare(true, "The keys under " + name + " have no quota any more.");
   }
 
   /** Validates the prefix, and returns it quoted for use in messages. */
-  private static String nameOf(ByteString prefix) {
+  private static String validateAndQuote(ByteString prefix) {
     if (!QuotaLimits.isValidPrefix(prefix)) {
       throw RefusedChange.invalid(
           "A quota's prefix is UTF-8 without control characters, and has at most %d bytes."
@@ -119,11 +121,11 @@ final class QuotaChanges {
     return "'" + prefix.toStringUtf8() + "'";
   }
 
-  private Decision decision(boolean changes, String summary) {
+  private PreparedChange prepare(boolean changes, String summary) {
     StateChange change = new StateChange(state);
     if (changes) {
       change.put(StateKeys.QUOTAS, QuotaList.newBuilder().addAllQuotas(quotas.values()).build());
     }
-    return new Decision(change, summary, 0, 0, List.of());
+    return new PreparedChange(change, summary, 0, 0, List.of());
   }
 }

@@ -40,8 +40,8 @@ public record SiteRoundTrip(String from, String to, double millis) {
         });
     List<SiteRoundTrip> all = new ArrayList<>();
     micros.forEach((from, others) ->
-        others.forEach(
-            (to, least) -> all.add(new SiteRoundTrip(from, to, Math.round(least / 100.0) / 10.0))));
+        others.forEach((to, minMicros) ->
+            all.add(new SiteRoundTrip(from, to, Math.round(minMicros / 100.0) / 10.0))));
     return all;
   }
 

@@ -28,11 +28,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class Draft {
   /** The maximum number of steps that a rule plans ahead if it only optimizes the placement. */
-  static final int HORIZON = 256;
+  static final int MAX_STEPS_PER_RULE = 256;
 
   final ClusterState state;
   final SiteRule sites;
-  final Crowding crowding;
+  final ColocationPenalty colocationPenalty;
   final List<PlanStep> running = new ArrayList<>();
   final List<PlanStep> steps = new ArrayList<>();
 
@@ -54,7 +54,7 @@ final class Draft {
   Draft(ClusterState state, NodeReports reports, HealthView health) {
     this.state = state;
     sites = new SiteRule(PlacementSettings.of(state.placement()).sites());
-    crowding = new Crowding(sites);
+    colocationPenalty = new ColocationPenalty(sites);
     addNodes(reports, health);
     SortedMap<Integer, DraftGroup> byId = new TreeMap<>();
     for (GroupSpec spec : state.specs().values()) {
@@ -111,8 +111,8 @@ final class Draft {
     group.replicas.put(node.id, replica);
     group.bytes = Math.max(group.bytes, replica.getStateBytes());
     if (replica.getRole() == Role.ROLE_LEADER
-        && (group.report == null || replica.getTerm() > group.report.getTerm())) {
-      group.report = replica;
+        && (group.leaderStatus == null || replica.getTerm() > group.leaderStatus.getTerm())) {
+      group.leaderStatus = replica;
       group.leader = node;
     }
   }
@@ -123,11 +123,11 @@ final class Draft {
       if (node != null) {
         (member.getVoter() ? group.voters : group.learners).add(node);
         node.groups.add(group);
-        node.replicas++;
+        node.replicaCount++;
       }
     }
     if (group.leader != null) {
-      group.leader.led.add(group);
+      group.leader.ledGroups.add(group);
     }
   }
 
@@ -135,12 +135,12 @@ final class Draft {
     if (group.spec.hasReplicaMove()) {
       PlanStep step = PlanStep.ofReplicaMove(group.spec);
       running.add(step);
-      count(step, group, nodes.get(step.from()), nodes.get(step.to()));
+      applyStep(step, group, nodes.get(step.from()), nodes.get(step.to()));
     }
     if (group.spec.hasLeaderMove()) {
       PlanStep step = PlanStep.ofLeaderMove(group.spec);
       running.add(step);
-      count(step, group, nodes.get(step.from()), nodes.get(step.to()));
+      applyStep(step, group, nodes.get(step.from()), nodes.get(step.to()));
     }
   }
 
@@ -153,17 +153,17 @@ final class Draft {
    * Returns the voters that the group's leader currently reports, ignoring running and planned
    * steps.
    */
-  List<DraftNode> presentVoters(DraftGroup group) {
-    return group.report == null
+  List<DraftNode> currentVoters(DraftGroup group) {
+    return group.leaderStatus == null
         ? List.of()
-        : group.report.getVotersList().stream()
+        : group.leaderStatus.getVotersList().stream()
             .flatMap(id -> Stream.ofNullable(nodes.get(id)))
             .toList();
   }
 
   /**
-   * Plans a step, which starts unless {@code brake} is present. Later steps treat it as done either
-   * way.
+   * Plans a step, which starts unless {@code blockReason} is present. Later steps treat it as done
+   * either way.
    */
   void add(
       PlacementRule rule,
@@ -171,25 +171,26 @@ final class Draft {
       DraftNode from,
       DraftNode to,
       String reason,
-      Optional<String> brake) {
-    PlanStep step = PlanStep.of(rule, group.id, from.id, to.id, reason, brake);
+      Optional<String> blockReason) {
+    PlanStep step = PlanStep.of(rule, group.id, from.id, to.id, reason, blockReason);
     steps.add(step);
-    if (step.waits() && rule.movesReplica() && Brakes.undisturbed(group).isEmpty()) {
+    if (step.isWaiting() && rule.movesReplica() && SafetyLimits.checkGroupStable(group).isEmpty()) {
       queuedMoves++;
     }
-    count(step, group, from, to);
+    applyStep(step, group, from, to);
   }
 
   /** Records a step that has no destination yet, without applying it to the model. */
-  void addBlocked(PlacementRule rule, DraftGroup group, DraftNode from, String reason, String why) {
-    steps.add(PlanStep.of(rule, group.id, from.id, 0, reason, Optional.of(why)));
+  void addBlocked(
+      PlacementRule rule, DraftGroup group, DraftNode from, String reason, String blockReason) {
+    steps.add(PlanStep.of(rule, group.id, from.id, 0, reason, Optional.of(blockReason)));
   }
 
-  private void count(
+  private void applyStep(
       PlanStep step, DraftGroup group, @Nullable DraftNode from, @Nullable DraftNode to) {
     if (step.rule().movesLeader()) {
       group.movesLeader = true;
-      lead(group, to);
+      setLeader(group, to);
       return;
     }
     group.movesReplica = true;
@@ -198,35 +199,35 @@ final class Draft {
     boolean leaves = from != null && (group.voters.remove(from) || group.learners.remove(from));
     if (from != null && leaves) {
       from.groups.remove(group);
-      from.replicas -= step.waits() ? 0 : 1;
+      from.replicaCount -= step.isWaiting() ? 0 : 1;
     }
     if (to != null) {
-      if (!group.has(to)) {
+      if (!group.hasMember(to)) {
         to.groups.add(group);
-        to.replicas += step.waits() ? 0 : 1;
+        to.replicaCount += step.isWaiting() ? 0 : 1;
       }
       if (!group.voters.contains(to)) {
         group.learners.remove(to);
         group.voters.add(to);
-        to.arrivingBytes += group.bytes;
+        to.incomingBytes += group.bytes;
       }
     }
-    if (!step.waits()) {
+    if (!step.isWaiting()) {
       if (to != null) {
-        to.receives = group;
+        to.incomingGroup = group;
       }
       urgentMoves += step.rule().isUrgent() ? 1 : 0;
       otherMoves += step.rule().isUrgent() ? 0 : 1;
     }
   }
 
-  private static void lead(DraftGroup group, @Nullable DraftNode to) {
+  private static void setLeader(DraftGroup group, @Nullable DraftNode to) {
     if (group.leader != null) {
-      group.leader.led.remove(group);
+      group.leader.ledGroups.remove(group);
     }
     group.leader = to;
     if (to != null) {
-      to.led.add(group);
+      to.ledGroups.add(group);
     }
   }
 }

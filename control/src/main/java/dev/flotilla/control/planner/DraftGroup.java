@@ -30,7 +30,7 @@ final class DraftGroup {
   final SortedMap<Integer, ReplicaStatus> replicas = new TreeMap<>();
 
   /** The status of the leader with the highest term, or null if no leader responded. */
-  @Nullable ReplicaStatus report;
+  @Nullable ReplicaStatus leaderStatus;
 
   /** The total size of the group's keys and values. */
   long bytes;
@@ -47,7 +47,7 @@ final class DraftGroup {
     this.spec = spec;
   }
 
-  boolean has(DraftNode node) {
+  boolean hasMember(DraftNode node) {
     return voters.contains(node) || learners.contains(node);
   }
 

@@ -18,10 +18,10 @@ final class DraftNode {
   final NodeSpec spec;
   final NodeHealth health;
 
-  /** The node's status. All fields are 0 or empty unless {@link #answers} is true. */
+  /** The node's status. All fields are 0 or empty unless {@link #reachable} is true. */
   final NodeStatus status;
 
-  final boolean answers;
+  final boolean reachable;
 
   /** A number that identifies the node's zone, or 0 if the node has no zone. */
   final int zone;
@@ -32,27 +32,27 @@ final class DraftNode {
    * The position of the node's site (data centre) in the order of preference, starting at 0. All
    * nodes have rank 0 if no sites are configured.
    */
-  final int rank;
+  final int siteRank;
 
   /** The groups that have a replica on the node after all steps planned so far. */
   final List<DraftGroup> groups = new ArrayList<>();
 
   /** The groups that the node leads after all steps planned so far. */
-  final List<DraftGroup> led = new ArrayList<>();
+  final List<DraftGroup> ledGroups = new ArrayList<>();
 
   /** The number of replicas after the running and starting steps, ignoring waiting steps. */
-  int replicas;
+  int replicaCount;
 
-  long arrivingBytes;
+  long incomingBytes;
 
   /** Whether a rolling restart is currently restarting the node. */
-  boolean restarts;
+  boolean restarting;
 
   /**
    * The group whose snapshot the node receives in a running or starting step, or null if there is
    * none.
    */
-  @Nullable DraftGroup receives;
+  @Nullable DraftGroup incomingGroup;
 
   DraftNode(
       NodeSpec spec,
@@ -60,16 +60,16 @@ final class DraftNode {
       @Nullable NodeStatus status,
       int zone,
       int machine,
-      int rank) {
+      int siteRank) {
     this.id = spec.getId();
     this.name = spec.getName();
     this.spec = spec;
     this.health = health;
-    this.answers = status != null && health.isAlive();
-    this.status = status != null && answers ? status : NodeStatus.getDefaultInstance();
+    this.reachable = status != null && health.isAlive();
+    this.status = status != null && reachable ? status : NodeStatus.getDefaultInstance();
     this.zone = zone;
     this.machine = machine;
-    this.rank = rank;
+    this.siteRank = siteRank;
   }
 
   /**
@@ -84,15 +84,15 @@ final class DraftNode {
    * Returns whether the node is active, is not in maintenance, and still has the incarnation (the
    * random id of its data directory) that it registered.
    */
-  boolean takesReplicas() {
+  boolean acceptsReplicas() {
     return !isLeaving()
-        && !Brakes.isInMaintenance(this)
+        && !SafetyLimits.isInMaintenance(this)
         && spec.getIncarnation() != 0
-        && (!answers || status.getIncarnation() == spec.getIncarnation());
+        && (!reachable || status.getIncarnation() == spec.getIncarnation());
   }
 
   /** Returns whether balancing may assign more replicas or leaderships to the node. */
-  boolean isFit() {
-    return answers && takesReplicas() && !Brakes.isSick(this);
+  boolean isBalancingTarget() {
+    return reachable && acceptsReplicas() && !SafetyLimits.isUnhealthy(this);
   }
 }

@@ -27,16 +27,16 @@ final class LeaderRules {
   private static final int MAX_TRANSFERS = 32;
 
   private final Draft draft;
-  private final Brakes brakes;
+  private final SafetyLimits limits;
 
   /** The ids of the groups whose leaders are kept together, and so are not balanced. */
   private final Set<Integer> colocated = new TreeSet<>();
 
   private int colocationTransfers;
 
-  LeaderRules(Draft draft, Brakes brakes) {
+  LeaderRules(Draft draft, SafetyLimits limits) {
     this.draft = draft;
-    this.brakes = brakes;
+    this.limits = limits;
   }
 
   /**
@@ -48,7 +48,7 @@ final class LeaderRules {
       if (node.health.isDegraded() || node.spec.getPaused()) {
         // The metadata group goes last, because its transfer stops the control loop that executes
         // this plan.
-        for (DraftGroup group : List.copyOf(node.led).reversed()) {
+        for (DraftGroup group : List.copyOf(node.ledGroups).reversed()) {
           if (!group.movesLeader) {
             evacuate(group, node);
           }
@@ -64,14 +64,16 @@ final class LeaderRules {
             : from.name + " is paused";
     Optional<DraftNode> target =
         group.voters.stream()
-            .filter(node -> Brakes.canLead(group, node))
+            .filter(node -> SafetyLimits.canLead(group, node))
             .min(bestLeaderFirst(group));
     if (target.isPresent()) {
       // A transfer to a more preferred site gets the weaker check. If it were blocked here, the
       // PREFER rule could not plan it either.
-      Optional<String> brake =
-          target.get().rank < from.rank ? brakes.switchedOff() : brakes.automatic();
-      draft.add(PlacementRule.EVACUATE, group, from, target.get(), reason, brake);
+      Optional<String> blockReason =
+          target.get().siteRank < from.siteRank
+              ? limits.checkEnabled()
+              : limits.checkAutomaticStep();
+      draft.add(PlacementRule.EVACUATE, group, from, target.get(), reason, blockReason);
     } else {
       String why = "no other voter of %s is healthy and has caught up".formatted(group.name);
       draft.addBlocked(PlacementRule.EVACUATE, group, from, reason, why);
@@ -79,10 +81,10 @@ final class LeaderRules {
   }
 
   private Comparator<DraftNode> bestLeaderFirst(DraftGroup group) {
-    return Comparator.comparing((DraftNode node) -> Brakes.isSick(node))
-        .thenComparing(node -> brakes.readyToLead(group, node).isPresent())
-        .thenComparingInt(node -> node.rank)
-        .thenComparingInt(node -> node.led.size())
+    return Comparator.comparing((DraftNode node) -> SafetyLimits.isUnhealthy(node))
+        .thenComparing(node -> limits.checkReadyToLead(group, node).isPresent())
+        .thenComparingInt(node -> node.siteRank)
+        .thenComparingInt(node -> node.ledGroups.size())
         .thenComparingInt(node -> node.id);
   }
 
@@ -90,15 +92,15 @@ final class LeaderRules {
    * Moves leaders to more preferred sites. This matters most after the loss of a site, so missing
    * voters, replica moves, cooldowns and large numbers of unreachable nodes do not delay it.
    */
-  void prefer() {
+  void moveToPreferredSite() {
     long transfers = draft.groups.stream().filter(group -> group.spec.hasLeaderMove()).count();
-    int limit = draft.steps.size() + Draft.HORIZON;
+    int limit = draft.steps.size() + Draft.MAX_STEPS_PER_RULE;
     // The metadata group goes last, because its transfer stops the control loop that executes this
     // plan.
     for (DraftGroup group : draft.groups.reversed()) {
       DraftNode from = group.leader;
-      if (from != null && from.rank > 0 && !group.movesLeader && draft.steps.size() < limit) {
-        transfers += prefer(group, from, transfers < MAX_TRANSFERS) ? 1 : 0;
+      if (from != null && from.siteRank > 0 && !group.movesLeader && draft.steps.size() < limit) {
+        transfers += moveToPreferredSite(group, from, transfers < MAX_TRANSFERS) ? 1 : 0;
       }
     }
   }
@@ -106,30 +108,30 @@ final class LeaderRules {
   /**
    * Plans the group's transfer to a more preferred site if possible, and returns whether it did.
    */
-  private boolean prefer(DraftGroup group, DraftNode from, boolean hasTurn) {
+  private boolean moveToPreferredSite(DraftGroup group, DraftNode from, boolean withinLimit) {
     DraftNode to =
-        draft.presentVoters(group).stream()
-            .filter(node -> node.rank < from.rank)
-            .filter(node -> !Brakes.isSick(node) && Brakes.canLead(group, node))
+        draft.currentVoters(group).stream()
+            .filter(node -> node.siteRank < from.siteRank)
+            .filter(node -> !SafetyLimits.isUnhealthy(node) && SafetyLimits.canLead(group, node))
             .min(bestLeaderFirst(group))
             .orElse(null);
     if (to == null) {
       return false;
     }
     String reason = "the site %s comes before that of %s".formatted(to.spec.getZone(), from.name);
-    Optional<String> notYet =
-        brakes.readyToLead(group, to).or(() -> brakes.transferPause(group, to));
-    if (notYet.isPresent()) {
+    Optional<String> notReadyReason =
+        limits.checkReadyToLead(group, to).or(() -> limits.checkTransferPause(group, to));
+    if (notReadyReason.isPresent()) {
       // Do not count the transfer as done, or the site that leads in the meantime could not be
       // balanced.
-      draft.addBlocked(PlacementRule.PREFER, group, from, reason, notYet.get());
+      draft.addBlocked(PlacementRule.PREFER, group, from, reason, notReadyReason.get());
       return false;
     }
-    Optional<String> brake =
-        brakes
-            .switchedOff()
-            .or(() -> hasTurn ? Optional.empty() : Optional.of("earlier transfers go first"));
-    draft.add(PlacementRule.PREFER, group, from, to, reason, brake);
+    Optional<String> blockReason =
+        limits
+            .checkEnabled()
+            .or(() -> withinLimit ? Optional.empty() : Optional.of("earlier transfers go first"));
+    draft.add(PlacementRule.PREFER, group, from, to, reason, blockReason);
     return true;
   }
 
@@ -143,13 +145,13 @@ final class LeaderRules {
    * bipartite graphs and load balancing").
    */
   void balance(boolean colocatesLeaders) {
-    Optional<String> forAll =
-        brakes.optional().or(brakes::replicasFirst).or(brakes::leadersAreKnown);
+    Optional<String> globalBlockReason =
+        limits.checkOptionalStep().or(limits::checkNoReplicaMoves).or(limits::checkLeadersKnown);
     if (colocatesLeaders) {
-      groupsWithSameVoters().forEach(groups -> colocate(groups, forAll));
+      groupsWithSameVoters().forEach(groups -> colocate(groups, globalBlockReason));
     }
-    balance(hop -> brake(hop).isEmpty(), forAll);
-    balance(_ -> true, forAll);
+    balance(hop -> checkHop(hop).isEmpty(), globalBlockReason);
+    balance(_ -> true, globalBlockReason);
   }
 
   /** Leaves out the metadata group, which has few writes, and whose leader runs the planner. */
@@ -169,15 +171,18 @@ final class LeaderRules {
    * share messages and fsyncs. The node that leads most of them gets the rest. Each transfer
    * confirms that choice, so the plan converges.
    */
-  private void colocate(List<DraftGroup> groups, Optional<String> forAll) {
+  private void colocate(List<DraftGroup> groups, Optional<String> globalBlockReason) {
     groups.forEach(group -> colocated.add(group.id));
     DraftNode to =
         groups.getFirst().voters.stream()
-            .filter(node -> node.isFit() && !Brakes.isSick(node) && countLedBy(node, groups) > 0)
+            .filter(node ->
+                node.isBalancingTarget()
+                    && !SafetyLimits.isUnhealthy(node)
+                    && countLedBy(node, groups) > 0)
             .min(
-                Comparator.comparingInt((DraftNode node) -> node.rank)
+                Comparator.comparingInt((DraftNode node) -> node.siteRank)
                     .thenComparingLong(node -> -countLedBy(node, groups))
-                    .thenComparingInt(node -> node.led.size())
+                    .thenComparingInt(node -> node.ledGroups.size())
                     .thenComparingInt(node -> node.id))
             .orElse(null);
     if (to == null) {
@@ -188,13 +193,13 @@ final class LeaderRules {
       DraftNode from = group.leader;
       if (from != null && !from.equals(to) && colocationTransfers < MAX_TRANSFERS) {
         Hop hop = new Hop(group, from, to);
-        Optional<String> delay = brake(hop);
+        Optional<String> delay = checkHop(hop);
         if (isPossible(hop) && delay.isPresent()) {
           // A transfer that counted as done would delay the transfers of all other groups.
           draft.addBlocked(PlacementRule.LEADERS, group, from, reason, delay.get());
         } else if (isPossible(hop)) {
           colocationTransfers++;
-          draft.add(PlacementRule.LEADERS, group, from, to, reason, forAll);
+          draft.add(PlacementRule.LEADERS, group, from, to, reason, globalBlockReason);
         }
       }
     }
@@ -204,25 +209,25 @@ final class LeaderRules {
     return groups.stream().filter(group -> node.equals(group.leader)).count();
   }
 
-  private void balance(Predicate<Hop> allowed, Optional<String> forAll) {
+  private void balance(Predicate<Hop> allowed, Optional<String> globalBlockReason) {
     List<DraftNode> sources = new ArrayList<>(draft.nodes());
-    sources.removeIf(node -> !node.isFit());
-    int fewest = sources.stream().mapToInt(node -> node.led.size()).min().orElse(0);
+    sources.removeIf(node -> !node.isBalancingTarget());
+    int fewest = sources.stream().mapToInt(node -> node.ledGroups.size()).min().orElse(0);
     Comparator<DraftNode> busiestLast =
-        Comparator.comparingInt((DraftNode node) -> node.led.size())
+        Comparator.comparingInt((DraftNode node) -> node.ledGroups.size())
             .thenComparingInt(node -> -node.id);
     // The nodes from which no chain reaches a less loaded node. Later searches skip them.
     Set<Integer> exhausted = new TreeSet<>();
     int limit = draft.steps.size() + MAX_TRANSFERS;
     sources.sort(busiestLast);
     while (!sources.isEmpty()
-        && sources.getLast().led.size() - fewest >= 2
+        && sources.getLast().ledGroups.size() - fewest >= 2
         && draft.steps.size() < limit) {
       List<Hop> chain = shortestChain(sources.getLast(), allowed, exhausted);
       if (chain.isEmpty()) {
         sources.removeLast();
       } else {
-        add(chain, forAll);
+        add(chain, globalBlockReason);
         sources.sort(busiestLast);
       }
     }
@@ -241,7 +246,7 @@ final class LeaderRules {
       Hop best = null;
       // Reversing tries the metadata group last, because its transfer restarts the control loop on
       // another node.
-      for (DraftGroup group : from.led.reversed()) {
+      for (DraftGroup group : from.ledGroups.reversed()) {
         for (DraftNode to : group.voters) {
           Hop hop = new Hop(group, from, to);
           if (to.equals(source)
@@ -254,12 +259,12 @@ final class LeaderRules {
           }
           reachedBy.put(to.id, hop);
           queue.add(to);
-          if (best == null || to.led.size() < best.to.led.size()) {
+          if (best == null || to.ledGroups.size() < best.to.ledGroups.size()) {
             best = hop;
           }
         }
       }
-      if (best != null && source.led.size() - best.to.led.size() >= 2) {
+      if (best != null && source.ledGroups.size() - best.to.ledGroups.size() >= 2) {
         List<Hop> chain = new ArrayList<>();
         for (Hop hop = best; hop != null; hop = reachedBy.get(hop.from.id)) {
           chain.addFirst(hop);
@@ -275,46 +280,46 @@ final class LeaderRules {
   private static boolean isPossible(Hop hop) {
     return hop.group.isActive()
         && !hop.group.movesLeader
-        && hop.to.rank == hop.from.rank
-        && !Brakes.isSick(hop.to)
-        && Brakes.canLead(hop.group, hop.to);
+        && hop.to.siteRank == hop.from.siteRank
+        && !SafetyLimits.isUnhealthy(hop.to)
+        && SafetyLimits.canLead(hop.group, hop.to);
   }
 
-  private Optional<String> brake(Hop hop) {
-    return brakes
-        .leaderCooldown(hop.group)
-        .or(() -> brakes.steady(hop.to))
-        .or(() -> Brakes.oneChangePerGroup(hop.group))
-        .or(() -> Brakes.settled(hop.group))
-        .or(() -> Brakes.complete(hop.group))
-        .or(() -> brakes.driverStays(hop.group));
+  private Optional<String> checkHop(Hop hop) {
+    return limits
+        .checkLeaderCooldown(hop.group)
+        .or(() -> limits.checkNodeStable(hop.to))
+        .or(() -> SafetyLimits.checkNoOtherMove(hop.group))
+        .or(() -> SafetyLimits.checkMembershipSettled(hop.group))
+        .or(() -> SafetyLimits.checkAllMembersVoting(hop.group))
+        .or(() -> limits.checkMetaLeaderMayMove(hop.group));
   }
 
   /**
    * Plans a chain's transfers so that they start or wait together, because a partial chain does not
    * improve the balance.
    */
-  private void add(List<Hop> chain, Optional<String> forAll) {
+  private void add(List<Hop> chain, Optional<String> globalBlockReason) {
     DraftNode first = chain.getFirst().from;
     DraftNode last = chain.getLast().to;
     String reason =
         "%s leads %s groups and %s leads %s"
-            .formatted(first.name, first.led.size(), last.name, last.led.size());
-    Optional<String> brake =
-        forAll
-            .or(() -> chain.stream().flatMap(hop -> brake(hop).stream()).findFirst())
-            .or(this::earlierTransfers);
+            .formatted(first.name, first.ledGroups.size(), last.name, last.ledGroups.size());
+    Optional<String> blockReason =
+        globalBlockReason
+            .or(() -> chain.stream().flatMap(hop -> checkHop(hop).stream()).findFirst())
+            .or(this::checkNoWaitingTransfers);
     chain.forEach(
-        hop -> draft.add(PlacementRule.LEADERS, hop.group, hop.from, hop.to, reason, brake));
+        hop -> draft.add(PlacementRule.LEADERS, hop.group, hop.from, hop.to, reason, blockReason));
   }
 
   /**
    * Blocks a chain while earlier transfers are waiting, because the chain was planned as if they
    * were done.
    */
-  private Optional<String> earlierTransfers() {
+  private Optional<String> checkNoWaitingTransfers() {
     return draft.steps.stream()
-        .filter(step -> step.rule().movesLeader() && step.waits() && step.to() != 0)
+        .filter(step -> step.rule().movesLeader() && step.isWaiting() && step.to() != 0)
         .findFirst()
         .map(_ -> "earlier transfers go first");
   }

@@ -27,7 +27,7 @@ import java.util.stream.Stream;
 public final class PlacementSettings {
   public static final PlacementSettings DEFAULT = new PlacementSettings(new TreeMap<>());
 
-  private static final Duration LONGEST = Duration.ofDays(365);
+  private static final Duration MAX_DURATION = Duration.ofDays(365);
   private static final int MAX_SITES = 16;
   private static final String ZONE = "[A-Za-z0-9][A-Za-z0-9._-]{0,62}";
   private static final String STORED_DURATION = "\\d{1,12}\\s*(us|ms|s|m|h)";
@@ -37,29 +37,35 @@ public final class PlacementSettings {
    * The syntax and range of a setting's values. A node of release 0.3 may have to read the
    * settings, so values are normalized to forms that it can parse.
    *
-   * @param words a description of the valid values, for error messages
-   * @param stored returns the text to store for a value, or empty if the value is invalid
+   * @param description a description of the valid values, for error messages
+   * @param normalizer returns the text to store for a value, or empty if the value is invalid
    */
-  private record Form(String words, Function<String, Optional<String>> stored) {
-    static final Form WAIT =
-        new Form(
+  private record ValueFormat(String description, Function<String, Optional<String>> normalizer) {
+    static final ValueFormat DURATION =
+        new ValueFormat(
             "a duration such as 30s or 10m, of at most a year",
             text ->
                 Optional.of(Durations.parse(text))
-                    .filter(wait -> wait.isPositive() && wait.compareTo(LONGEST) <= 0)
-                    .flatMap(wait -> firstOf(STORED_DURATION, text, Durations.formatShort(wait))));
-    static final Form SIZE =
-        new Form(Sizes.FORM, text -> firstOf(STORED_SIZE, text, Sizes.format(Sizes.parse(text))));
-    static final Form BOOLEAN =
-        new Form(Booleans.FORM, text -> Optional.of(Boolean.toString(Booleans.parse(text))));
-    static final Form AUTO_OR_BOOLEAN =
-        new Form(
-            "auto or " + Booleans.FORM,
+                    .filter(wait -> wait.isPositive() && wait.compareTo(MAX_DURATION) <= 0)
+                    .flatMap(
+                        wait -> firstMatching(STORED_DURATION, text, Durations.formatShort(wait))));
+    static final ValueFormat SIZE =
+        new ValueFormat(
+            Sizes.EXPECTED_FORMAT,
+            text -> firstMatching(STORED_SIZE, text, Sizes.format(Sizes.parse(text))));
+    static final ValueFormat BOOLEAN =
+        new ValueFormat(
+            Booleans.EXPECTED_FORMAT, text -> Optional.of(Boolean.toString(Booleans.parse(text))));
+    static final ValueFormat AUTO_OR_BOOLEAN =
+        new ValueFormat(
+            "auto or " + Booleans.EXPECTED_FORMAT,
             text ->
-                text.equalsIgnoreCase("auto") ? Optional.of("auto") : BOOLEAN.stored.apply(text));
+                text.equalsIgnoreCase("auto")
+                    ? Optional.of("auto")
+                    : BOOLEAN.normalizer.apply(text));
 
-    static final Form SITES =
-        new Form(
+    static final ValueFormat SITES =
+        new ValueFormat(
             "from 2 to %s different zones with commas between them, or nothing"
                 .formatted(MAX_SITES),
             text -> {
@@ -72,75 +78,76 @@ public final class PlacementSettings {
               return isValid ? Optional.of(String.join(",", names)) : Optional.empty();
             });
 
-    static Form number(int min, int max) {
-      return new Form(
+    static ValueFormat number(int min, int max) {
+      return new ValueFormat(
           "a whole number from %s to %s".formatted(min, max),
           text ->
-              firstOf("\\d{1,9}", text)
+              firstMatching("\\d{1,9}", text)
                   .filter(digits ->
                       Integer.parseInt(digits) >= min && Integer.parseInt(digits) <= max));
     }
 
-    private static Optional<String> firstOf(String pattern, String... texts) {
+    private static Optional<String> firstMatching(String pattern, String... texts) {
       return Stream.of(texts).filter(text -> text.matches(pattern)).findFirst();
     }
 
-    String read(String text) {
+    String normalize(String text) {
       try {
-        return stored
+        return normalizer
             .apply(text.strip())
-            .orElseThrow(() -> new InvalidValueException(words, text, ""));
+            .orElseThrow(() -> new InvalidValueException(description, text, ""));
       } catch (InvalidValueException e) {
-        throw new IllegalArgumentException("expected " + words + ", " + e.found(), e);
+        throw new IllegalArgumentException("expected " + description + ", " + e.found(), e);
       }
     }
   }
 
   @SuppressWarnings("ImmutableEnumChecker") // the formats are stateless
   private enum Key {
-    PAUSED("false", Form.BOOLEAN),
-    DEAD_AFTER("10m", Form.WAIT),
-    DEGRADED_AFTER("30s", Form.WAIT),
-    RECOVERED_AFTER("5m", Form.WAIT),
-    COOLDOWN("10m", Form.WAIT),
-    MIN_UPTIME("1m", Form.WAIT),
-    TARGET_TIMEOUT("30s", Form.WAIT),
-    MAX_MOVES("8", Form.number(1, 1_000)),
-    MAX_DISK_PERCENT("80", Form.number(1, 100)),
-    MAX_REPLICAS("0", Form.number(0, 65_535)),
-    BALANCE_BYTES("auto", Form.AUTO_OR_BOOLEAN),
-    MIN_UNEVEN_BYTES("256MiB", Form.SIZE),
-    BACKGROUND_PERCENT(Integer.toString(BackgroundBudget.DEFAULT_PERCENT), Form.number(1, 100)),
-    SITES("", Form.SITES),
-    COLOCATE_LEADERS("false", Form.BOOLEAN);
+    PAUSED("false", ValueFormat.BOOLEAN),
+    DEAD_AFTER("10m", ValueFormat.DURATION),
+    DEGRADED_AFTER("30s", ValueFormat.DURATION),
+    RECOVERED_AFTER("5m", ValueFormat.DURATION),
+    COOLDOWN("10m", ValueFormat.DURATION),
+    MIN_UPTIME("1m", ValueFormat.DURATION),
+    TARGET_TIMEOUT("30s", ValueFormat.DURATION),
+    MAX_MOVES("8", ValueFormat.number(1, 1_000)),
+    MAX_DISK_PERCENT("80", ValueFormat.number(1, 100)),
+    MAX_REPLICAS("0", ValueFormat.number(0, 65_535)),
+    BALANCE_BYTES("auto", ValueFormat.AUTO_OR_BOOLEAN),
+    MIN_UNEVEN_BYTES("256MiB", ValueFormat.SIZE),
+    BACKGROUND_PERCENT(
+        Integer.toString(BackgroundBudget.DEFAULT_PERCENT), ValueFormat.number(1, 100)),
+    SITES("", ValueFormat.SITES),
+    COLOCATE_LEADERS("false", ValueFormat.BOOLEAN);
 
     final String text = name().toLowerCase(Locale.ROOT).replace('_', '-');
-    final String byDefault;
-    final Form form;
+    final String defaultValue;
+    final ValueFormat format;
 
-    Key(String byDefault, Form form) {
-      this.byDefault = byDefault;
-      this.form = form;
+    Key(String defaultValue, ValueFormat format) {
+      this.defaultValue = defaultValue;
+      this.format = format;
     }
   }
 
   /** The settings that have been set explicitly. */
-  private final SortedMap<String, String> given;
+  private final SortedMap<String, String> explicit;
 
-  private PlacementSettings(SortedMap<String, String> given) {
-    this.given = given;
+  private PlacementSettings(SortedMap<String, String> explicit) {
+    this.explicit = explicit;
   }
 
   public static PlacementSettings of(Placement record) {
-    SortedMap<String, String> given = new TreeMap<>();
-    record.getSettingsList().forEach(setting -> given.put(setting.getKey(), setting.getValue()));
-    return new PlacementSettings(given);
+    SortedMap<String, String> explicit = new TreeMap<>();
+    record.getSettingsList().forEach(setting -> explicit.put(setting.getKey(), setting.getValue()));
+    return new PlacementSettings(explicit);
   }
 
   /** Returns a copy of the record with its settings replaced by these. */
-  public Placement into(Placement record) {
+  public Placement storeIn(Placement record) {
     Placement.Builder changed = record.toBuilder().clearSettings();
-    given.forEach((key, value) -> changed.addSettingsBuilder().setKey(key).setValue(value));
+    explicit.forEach((key, value) -> changed.addSettingsBuilder().setKey(key).setValue(value));
     return changed.build();
   }
 
@@ -162,16 +169,16 @@ public final class PlacementSettings {
                         .collect(
                             Collectors.joining(
                                 ", ", "there is no such setting; expected one of ", ""))));
-    SortedMap<String, String> changed = new TreeMap<>(given);
-    String stored = known.form.read(value);
+    SortedMap<String, String> changed = new TreeMap<>(explicit);
+    String stored = known.format.normalize(value);
     changed.compute(key, (_, _) -> stored.isEmpty() ? null : stored);
     return new PlacementSettings(changed);
   }
 
-  /** Returns these settings, with any that are not set explicitly taken from {@code others}. */
-  public PlacementSettings over(PlacementSettings others) {
-    SortedMap<String, String> merged = new TreeMap<>(others.given);
-    merged.putAll(given);
+  /** Returns these settings, with any that are not set explicitly taken from {@code fallback}. */
+  public PlacementSettings withFallback(PlacementSettings fallback) {
+    SortedMap<String, String> merged = new TreeMap<>(fallback.explicit);
+    merged.putAll(explicit);
     return new PlacementSettings(merged);
   }
 
@@ -183,7 +190,7 @@ public final class PlacementSettings {
   }
 
   private String value(Key key) {
-    return given.getOrDefault(key.text, key.byDefault);
+    return explicit.getOrDefault(key.text, key.defaultValue);
   }
 
   private Duration duration(Key key) {
@@ -197,8 +204,8 @@ public final class PlacementSettings {
   /** Returns the health settings with the delays that are configured here. */
   public HealthSettings applyTo(HealthSettings health) {
     return health
-        .withWaits(duration(Key.DEGRADED_AFTER), duration(Key.RECOVERED_AFTER), deadAfter())
-        .withRememberedReturns(sites().isEmpty() ? Duration.ZERO : minUptime());
+        .withDelays(duration(Key.DEGRADED_AFTER), duration(Key.RECOVERED_AFTER), deadAfter())
+        .withRejoinRetention(sites().isEmpty() ? Duration.ZERO : minUptime());
   }
 
   /**

@@ -20,11 +20,11 @@ public record Plan(
 
   /** Returns the steps that can start now. */
   public List<PlanStep> due() {
-    return steps.stream().filter(step -> !step.waits()).toList();
+    return steps.stream().filter(step -> !step.isWaiting()).toList();
   }
 
   public List<PlanStep> waiting() {
-    return steps.stream().filter(PlanStep::waits).toList();
+    return steps.stream().filter(PlanStep::isWaiting).toList();
   }
 
   /** Returns whether there is no running, starting or waiting work. */

@@ -28,8 +28,13 @@ public record PlanStep(
     long startedAtMillis) {
 
   static PlanStep of(
-      PlacementRule rule, int group, int from, int to, String reason, Optional<String> brake) {
-    return new PlanStep(rule, group, from, to, reason, brake.orElse(""), 0);
+      PlacementRule rule,
+      int group,
+      int from,
+      int to,
+      String reason,
+      Optional<String> blockReason) {
+    return new PlanStep(rule, group, from, to, reason, blockReason.orElse(""), 0);
   }
 
   /** Returns the group's running replica move. */
@@ -56,7 +61,7 @@ public record PlanStep(
         cause.getStartedAtMillis());
   }
 
-  public boolean waits() {
+  public boolean isWaiting() {
     return !waitsFor.isEmpty();
   }
 

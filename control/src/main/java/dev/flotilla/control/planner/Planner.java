@@ -28,24 +28,25 @@ public final class Planner {
     PlacementSettings settings = PlacementSettings.of(state.placement());
     Draft draft = new Draft(state, reports, health);
     int restarting = state.restart(nowMillis).map(Restart::getNode).orElse(0);
-    draft.nodes().forEach(node -> node.restarts = node.id == restarting);
-    SortedSet<Integer> drained = drained(draft);
-    Brakes brakes = new Brakes(draft, settings, nowMillis);
-    VoterRules voters = new VoterRules(draft, brakes, settings);
-    LeaderRules leaders = new LeaderRules(draft, brakes);
+    draft.nodes().forEach(node -> node.restarting = node.id == restarting);
+    SortedSet<Integer> drained = drainedNodes(draft);
+    SafetyLimits limits = new SafetyLimits(draft, settings, nowMillis);
+    VoterRules voters = new VoterRules(draft, limits, settings);
+    LeaderRules leaders = new LeaderRules(draft, limits);
 
     leaders.evacuate();
-    leaders.prefer();
+    leaders.moveToPreferredSite();
     voters.repair();
     voters.drain();
     voters.spread();
-    SortedSet<Integer> uneven = new ShareBalance(draft, brakes, settings).plan();
-    new ReplicaBalance(draft, brakes).plan();
+    SortedSet<Integer> unbalancedGroups = new ShareBalance(draft, limits, settings).plan();
+    new ReplicaBalance(draft, limits).plan();
     leaders.balance(settings.colocatesLeaders());
-    return new Plan(List.copyOf(draft.running), List.copyOf(draft.steps), drained, uneven);
+    return new Plan(
+        List.copyOf(draft.running), List.copyOf(draft.steps), drained, unbalancedGroups);
   }
 
-  private static SortedSet<Integer> drained(Draft draft) {
+  private static SortedSet<Integer> drainedNodes(Draft draft) {
     SortedSet<Integer> drained = new TreeSet<>();
     for (DraftNode node : draft.nodes()) {
       if (node.spec.getState() == NodeState.NODE_STATE_DRAINING && node.groups.isEmpty()) {

@@ -13,35 +13,38 @@ import org.jspecify.annotations.Nullable;
  */
 final class ReplicaBalance {
   private final Draft draft;
-  private final Brakes brakes;
+  private final SafetyLimits limits;
   private final List<DraftNode> targets;
 
-  ReplicaBalance(Draft draft, Brakes brakes) {
+  ReplicaBalance(Draft draft, SafetyLimits limits) {
     this.draft = draft;
-    this.brakes = brakes;
+    this.limits = limits;
     this.targets =
         new ArrayList<>(
-            draft.nodes().stream().filter(DraftNode::isFit).filter(draft.sites::admits).toList());
+            draft.nodes().stream()
+                .filter(DraftNode::isBalancingTarget)
+                .filter(draft.sites::isInAllowedSite)
+                .toList());
   }
 
   void plan() {
     List<DraftNode> sources = new ArrayList<>(draft.nodes());
-    sources.removeIf(node -> !node.answers || !node.takesReplicas());
+    sources.removeIf(node -> !node.reachable || !node.acceptsReplicas());
     Comparator<DraftNode> emptiest =
         Comparator.comparingInt((DraftNode node) -> node.groups.size())
-            .thenComparing(node -> node.receives != null)
+            .thenComparing(node -> node.incomingGroup != null)
             .thenComparingInt(node -> node.id);
     Comparator<DraftNode> fullestLast =
         Comparator.comparingInt((DraftNode node) -> node.groups.size())
             .thenComparingInt(node -> -node.id);
-    int limit = draft.steps.size() + Draft.HORIZON;
+    int limit = draft.steps.size() + Draft.MAX_STEPS_PER_RULE;
     boolean moved = true;
     while (moved && draft.steps.size() < limit) {
       sources.sort(fullestLast);
       targets.sort(emptiest);
       moved = false;
       while (!moved && !sources.isEmpty() && draft.steps.size() < limit) {
-        moved = giveOne(sources.getLast());
+        moved = moveOneReplica(sources.getLast());
         if (!moved) {
           sources.removeLast();
         }
@@ -50,8 +53,8 @@ final class ReplicaBalance {
   }
 
   /** Plans the move of one replica off the node, and returns whether that was possible. */
-  private boolean giveOne(DraftNode from) {
-    @Nullable DraftNode full = null;
+  private boolean moveOneReplica(DraftNode from) {
+    @Nullable DraftNode fullNode = null;
     @Nullable DraftGroup tooLarge = null;
     for (DraftNode to : targets) {
       if (from.groups.size() - to.groups.size() < 2) {
@@ -62,10 +65,10 @@ final class ReplicaBalance {
         if (!mayMove(group, from, to)) {
           continue;
         }
-        if (brakes.capacity(to, group.bytes).isEmpty()) {
+        if (limits.checkCapacity(to, group.bytes).isEmpty()) {
           fitting.add(group);
-        } else if (full == null) {
-          full = to;
+        } else if (fullNode == null) {
+          fullNode = to;
           tooLarge = group;
         }
       }
@@ -74,9 +77,9 @@ final class ReplicaBalance {
         return true;
       }
     }
-    if (full != null && tooLarge != null) {
-      String why = brakes.capacity(full, tooLarge.bytes).orElseThrow();
-      draft.addBlocked(PlacementRule.REPLICAS, tooLarge, from, reason(from, full), why);
+    if (fullNode != null && tooLarge != null) {
+      String why = limits.checkCapacity(fullNode, tooLarge.bytes).orElseThrow();
+      draft.addBlocked(PlacementRule.REPLICAS, tooLarge, from, reason(from, fullNode), why);
     }
     return false;
   }
@@ -84,10 +87,11 @@ final class ReplicaBalance {
   private boolean mayMove(DraftGroup group, DraftNode from, DraftNode to) {
     return group.isActive()
         && !group.spec.getPinned()
-        && !group.has(to)
+        && !group.hasMember(to)
         && group.voters.contains(from)
-        && Brakes.staysInSet(from, to)
-        && draft.crowding.after(group.voters, from, to) <= draft.crowding.of(group.voters)
+        && SafetyLimits.inSameNodeSet(from, to)
+        && draft.colocationPenalty.afterMove(group.voters, from, to)
+            <= draft.colocationPenalty.of(group.voters)
         && draft.sites.allows(group.voters, from, to);
   }
 
@@ -96,9 +100,11 @@ final class ReplicaBalance {
    * new leader, and then the smallest.
    */
   private DraftGroup cheapest(List<DraftGroup> groups, DraftNode from) {
-    List<DraftGroup> free =
-        groups.stream().filter(group -> VoterRules.optionalMove(brakes, group).isEmpty()).toList();
-    return (free.isEmpty() ? groups : free)
+    List<DraftGroup> movable =
+        groups.stream()
+            .filter(group -> VoterRules.checkOptionalMove(limits, group).isEmpty())
+            .toList();
+    return (movable.isEmpty() ? groups : movable)
         .stream()
             .min(
                 Comparator.comparing((DraftGroup group) -> from.equals(group.leader))
@@ -108,16 +114,16 @@ final class ReplicaBalance {
   }
 
   private void move(DraftGroup group, DraftNode from, DraftNode to) {
-    Optional<String> brake =
-        brakes
-            .optional()
-            .or(brakes::urgentFirst)
-            .or(() -> VoterRules.optionalMove(brakes, group))
-            .or(() -> brakes.uptime(to))
-            .or(() -> Brakes.oneSnapshotPerNode(to))
-            .or(brakes::moveLimit)
-            .or(() -> Brakes.spreadShrinks(from, to));
-    draft.add(PlacementRule.REPLICAS, group, from, to, reason(from, to), brake);
+    Optional<String> blockReason =
+        limits
+            .checkOptionalStep()
+            .or(limits::checkNoUrgentMoves)
+            .or(() -> VoterRules.checkOptionalMove(limits, group))
+            .or(() -> limits.checkUptime(to))
+            .or(() -> SafetyLimits.checkNoIncomingSnapshot(to))
+            .or(limits::checkMoveLimit)
+            .or(() -> SafetyLimits.checkImprovesBalance(from, to));
+    draft.add(PlacementRule.REPLICAS, group, from, to, reason(from, to), blockReason);
   }
 
   private static String reason(DraftNode from, DraftNode to) {

@@ -22,15 +22,15 @@ final class ShareBalance {
   private static final int STEP_PERCENT = 5;
 
   private final Draft draft;
-  private final Brakes brakes;
+  private final SafetyLimits limits;
   private final PlacementSettings settings;
   private final List<DraftGroup> ring;
   private final long totalBytes;
   private final double bytesPerWeight;
 
-  ShareBalance(Draft draft, Brakes brakes, PlacementSettings settings) {
+  ShareBalance(Draft draft, SafetyLimits limits, PlacementSettings settings) {
     this.draft = draft;
-    this.brakes = brakes;
+    this.limits = limits;
     this.settings = settings;
     ring =
         draft.groups.stream()
@@ -47,31 +47,32 @@ final class ShareBalance {
    * the unbalanced groups.
    */
   SortedSet<Integer> plan() {
-    SortedSet<Integer> uneven = new TreeSet<>();
+    SortedSet<Integer> unbalanced = new TreeSet<>();
     if (settings.balanceBytes().equals("false")
         || ring.stream().anyMatch(group -> !group.isActive())) {
-      return uneven;
+      return unbalanced;
     }
-    if (ring.stream().anyMatch(group -> group.report == null)) {
+    if (ring.stream().anyMatch(group -> group.leaderStatus == null)) {
       // Some sizes are unknown. Keep the previous result, so that the cooldown does not restart.
       ring.stream()
           .filter(group -> group.spec.getUnevenSinceMillis() != 0)
-          .forEach(group -> uneven.add(group.id));
-      return uneven;
+          .forEach(group -> unbalanced.add(group.id));
+      return unbalanced;
     }
-    List<DraftGroup> wanting =
+    List<DraftGroup> candidates =
         ring.stream()
             .filter(group -> Math.abs(excess(group)) > TOLERANCE * fairBytes(group))
             .filter(group -> Math.abs(excess(group)) >= settings.minUnevenBytes())
             .filter(group -> nextPoints(group) != points(group) && !undoesLastChange(group))
             .toList();
-    wanting.forEach(group -> uneven.add(group.id));
-    wanting.stream()
+    candidates.forEach(group -> unbalanced.add(group.id));
+    candidates.stream()
         .min(
-            Comparator.comparing((DraftGroup group) -> brakes.staysUneven(group).isPresent())
+            Comparator.comparing(
+                    (DraftGroup group) -> limits.checkImbalancePersists(group).isPresent())
                 .thenComparingDouble(group -> -Math.abs(excess(group)) / fairBytes(group)))
         .ifPresent(this::add);
-    return uneven;
+    return unbalanced;
   }
 
   private double fairBytes(DraftGroup group) {
@@ -83,10 +84,10 @@ final class ShareBalance {
   }
 
   private static int points(DraftGroup group) {
-    return group.spec.hasShare() ? group.spec.getShare().getPoints() : firstPoints(group);
+    return group.spec.hasShare() ? group.spec.getShare().getPoints() : defaultPoints(group);
   }
 
-  private static int firstPoints(DraftGroup group) {
+  private static int defaultPoints(DraftGroup group) {
     return Ring.VIRTUAL_NODES_PER_WEIGHT * group.spec.getWeight();
   }
 
@@ -98,8 +99,8 @@ final class ShareBalance {
     int step = points(group) * STEP_PERCENT / 100;
     return Math.clamp(
         points(group) + (long) (excess(group) < 0 ? step : -step),
-        firstPoints(group) / 2,
-        firstPoints(group) * 2);
+        defaultPoints(group) / 2,
+        defaultPoints(group) * 2);
   }
 
   /**
@@ -120,25 +121,25 @@ final class ShareBalance {
                 group.name,
                 Math.round(100 * Math.abs(excess(group)) / fairBytes(group)),
                 excess(group) < 0 ? "fewer" : "more");
-    Optional<String> brake =
-        brakes
-            .optional()
-            .or(this::oldClients)
-            .or(() -> brakes.staysUneven(group))
-            .or(brakes::urgentFirst)
-            .or(brakes::slowCommits)
-            .or(() -> disks(group))
-            .or(this::slotsAreMoving);
+    Optional<String> blockReason =
+        limits
+            .checkOptionalStep()
+            .or(this::checkOldClients)
+            .or(() -> limits.checkImbalancePersists(group))
+            .or(limits::checkNoUrgentMoves)
+            .or(limits::checkCommitLatency)
+            .or(() -> checkDisks(group))
+            .or(this::checkNoSlotsMoving);
     draft.steps.add(
         PlanStep.of(
-            PlacementRule.SHARE, group.id, points(group), nextPoints(group), reason, brake));
+            PlacementRule.SHARE, group.id, points(group), nextPoints(group), reason, blockReason));
   }
 
   /**
    * Blocks the cluster's first slot migration while Java clients of release 0.1 may be in use,
    * because it would lock them out.
    */
-  private Optional<String> oldClients() {
+  private Optional<String> checkOldClients() {
     ClusterState state = draft.state;
     if (state.movesAllowed()) {
       return Optional.empty();
@@ -161,15 +162,17 @@ final class ShareBalance {
    * Checks the disks of the groups that would receive data. A growing group receives from all
    * others, and a shrinking group sends to all others.
    */
-  private Optional<String> disks(DraftGroup changed) {
+  private Optional<String> checkDisks(DraftGroup changed) {
     boolean grows = excess(changed) < 0;
     long moved = Math.max(changed.bytes, Math.round(fairBytes(changed))) * STEP_PERCENT / 100;
     long bytes = grows ? moved : moved / (ring.size() - 1);
     return ring.stream()
         .filter(group -> group.equals(changed) == grows)
         .flatMap(group -> group.voters.stream())
-        .flatMap(
-            node -> Brakes.diskMargin(node, bytes).or(() -> brakes.diskLimit(node, bytes)).stream())
+        .flatMap(node ->
+            SafetyLimits.checkDiskMargin(node, bytes)
+                .or(() -> limits.checkDiskLimit(node, bytes))
+                .stream())
         .findFirst();
   }
 
@@ -177,9 +180,9 @@ final class ShareBalance {
    * Blocks the step while slots are migrating. This check computes the ring, which is expensive, so
    * it runs last.
    */
-  private Optional<String> slotsAreMoving() {
+  private Optional<String> checkNoSlotsMoving() {
     ClusterState state = draft.state;
-    return state.moves().isEmpty() && state.wantedSlots().owners().equals(state.slots().owners())
+    return state.moves().isEmpty() && state.desiredSlots().owners().equals(state.slots().owners())
         ? Optional.empty()
         : Optional.of("slots are moving already");
   }

@@ -29,9 +29,9 @@ public final class SiteRule {
    *
    * @param zones the zone of each voter
    */
-  public Optional<String> majority(Collection<String> zones) {
+  public Optional<String> majoritySite(Collection<String> zones) {
     return zones.stream()
-        .filter(zone -> applies() && 2 * Collections.frequency(zones, zone) > zones.size())
+        .filter(zone -> isEnabled() && 2 * Collections.frequency(zones, zone) > zones.size())
         .findFirst();
   }
 
@@ -40,7 +40,7 @@ public final class SiteRule {
    * placement satisfies the rule.
    */
   public Optional<String> warning(String group, Collection<String> zones) {
-    return majority(zones)
+    return majoritySite(zones)
         .map(site ->
             "%s has a majority of its voters in %s, so losing that site may lose writes."
                 .formatted(group, describe(site)));
@@ -51,7 +51,7 @@ public final class SiteRule {
     return site.isEmpty() ? "the site without a name" : "the site " + site;
   }
 
-  boolean applies() {
+  boolean isEnabled() {
     return !sites.isEmpty();
   }
 
@@ -63,8 +63,8 @@ public final class SiteRule {
     return index < 0 ? sites.size() : index;
   }
 
-  boolean admits(DraftNode node) {
-    return !applies() || node.rank < sites.size();
+  boolean isInAllowedSite(DraftNode node) {
+    return !isEnabled() || node.siteRank < sites.size();
   }
 
   /**
@@ -75,7 +75,7 @@ public final class SiteRule {
    *     chosen
    */
   boolean allows(List<DraftNode> voters, @Nullable DraftNode from, DraftNode to) {
-    if (!applies() || from == null) {
+    if (!isEnabled() || from == null) {
       return true;
     }
     boolean replacesVoter = voters.contains(from);

@@ -15,27 +15,27 @@ import java.util.stream.Stream;
  */
 final class VoterRules {
   private final Draft draft;
-  private final Brakes brakes;
-  private final Targets targets;
+  private final SafetyLimits limits;
+  private final DestinationSelector destinations;
   private final PlacementSettings settings;
 
-  VoterRules(Draft draft, Brakes brakes, PlacementSettings settings) {
+  VoterRules(Draft draft, SafetyLimits limits, PlacementSettings settings) {
     this.draft = draft;
-    this.brakes = brakes;
-    this.targets = new Targets(draft, brakes);
+    this.limits = limits;
+    this.destinations = new DestinationSelector(draft, limits);
     this.settings = settings;
   }
 
-  private static List<DraftNode> members(DraftGroup group, Predicate<DraftNode> which) {
+  private static List<DraftNode> members(DraftGroup group, Predicate<DraftNode> filter) {
     if (group.spec.getState() == GroupState.GROUP_STATE_FOUNDING) {
       return List.of();
     }
     // Skip the destination of a running move. If that node fails, the move times out and removes
     // it.
     return Stream.concat(group.voters.stream(), group.learners.stream())
-        .filter(which)
+        .filter(filter)
         .filter(node -> node.id != group.spec.getReplicaMove().getTo())
-        .sorted(Comparator.comparing(node -> node.answers))
+        .sorted(Comparator.comparing(node -> node.reachable))
         .toList();
   }
 
@@ -43,22 +43,22 @@ final class VoterRules {
    * Runs the checks that apply to every replica move. Returns why the move must wait, or empty if
    * it may start.
    */
-  static Optional<String> anyMove(DraftGroup group, DraftNode to) {
-    return Brakes.oneChangePerGroup(group)
-        .or(() -> Brakes.settled(group))
-        .or(() -> Brakes.oneSnapshotPerNode(to));
+  static Optional<String> checkMove(DraftGroup group, DraftNode to) {
+    return SafetyLimits.checkNoOtherMove(group)
+        .or(() -> SafetyLimits.checkMembershipSettled(group))
+        .or(() -> SafetyLimits.checkNoIncomingSnapshot(to));
   }
 
   /** Runs the stricter group checks for a move that only optimizes the placement. */
-  static Optional<String> optionalMove(Brakes brakes, DraftGroup group) {
-    return Brakes.oneChangePerGroup(group)
-        .or(() -> Brakes.undisturbed(group))
-        .or(() -> brakes.membersCooldown(group));
+  static Optional<String> checkOptionalMove(SafetyLimits limits, DraftGroup group) {
+    return SafetyLimits.checkNoOtherMove(group)
+        .or(() -> SafetyLimits.checkGroupStable(group))
+        .or(() -> limits.checkMembershipCooldown(group));
   }
 
   void repair() {
     for (DraftGroup group : draft.groups) {
-      for (DraftNode node : members(group, each -> !each.answers && !each.isLeaving())) {
+      for (DraftNode node : members(group, each -> !each.reachable && !each.isLeaving())) {
         repair(group, node);
       }
     }
@@ -67,38 +67,44 @@ final class VoterRules {
   private void repair(DraftGroup group, DraftNode node) {
     String reason = node.name + (node.health.isDead() ? " is dead" : " does not answer");
     Optional<String> blocked =
-        maintenance(node)
-            .or(() -> notDeadYet(node))
-            .or(brakes::automatic)
-            .or(() -> Brakes.settled(group))
-            .or(() -> surplusLearner(group, node));
+        checkNotInMaintenance(node)
+            .or(() -> checkDeclaredDead(node))
+            .or(limits::checkAutomaticStep)
+            .or(() -> SafetyLimits.checkMembershipSettled(group))
+            .or(() -> checkNotSurplusLearner(group, node));
     Optional<DraftNode> target =
-        blocked.isPresent() ? Optional.empty() : targets.automatic(group, node);
+        blocked.isPresent() ? Optional.empty() : destinations.selectForAutomaticMove(group, node);
     if (target.isPresent()) {
       draft.add(
-          PlacementRule.REPAIR, group, node, target.get(), reason, anyMove(group, target.get()));
+          PlacementRule.REPAIR, group, node, target.get(), reason, checkMove(group, target.get()));
     } else {
-      String why = blocked.orElseGet(() -> targets.whyNone(group, node));
+      String why = blocked.orElseGet(() -> destinations.explainNoDestination(group, node));
       draft.addBlocked(PlacementRule.REPAIR, group, node, reason, why);
     }
   }
 
-  private static Optional<String> maintenance(DraftNode node) {
+  private static Optional<String> checkNotInMaintenance(DraftNode node) {
     String why =
-        node.restarts ? "%s is being restarted" : "%1$s is paused; run flotilla nodes resume %1$s";
-    return Brakes.isInMaintenance(node) ? Optional.of(why.formatted(node.name)) : Optional.empty();
+        node.restarting
+            ? "%s is being restarted"
+            : "%1$s is paused; run flotilla nodes resume %1$s";
+    return SafetyLimits.isInMaintenance(node)
+        ? Optional.of(why.formatted(node.name))
+        : Optional.empty();
   }
 
-  private Optional<String> notDeadYet(DraftNode node) {
+  private Optional<String> checkDeclaredDead(DraftNode node) {
     if (node.health.isDead()) {
       return Optional.empty();
     }
-    long silentSince = node.health.mark().getSilentSinceMillis();
-    long leftMillis =
-        settings.deadAfter().toMillis() - (silentSince == 0 ? 0 : brakes.since(silentSince));
+    long unreachableSince = node.health.mark().getSilentSinceMillis();
+    long remainingMillis =
+        settings.deadAfter().toMillis()
+            - (unreachableSince == 0 ? 0 : limits.millisSince(unreachableSince));
     return Optional.of(
-        leftMillis > 0
-            ? "it may come back; %s to go (dead-after)".formatted(Brakes.words(leftMillis))
+        remainingMillis > 0
+            ? "it may come back; %s to go (dead-after)"
+                .formatted(SafetyLimits.formatDuration(remainingMillis))
             : "it is not known to be dead: others hear it, or the leader of meta is new");
   }
 
@@ -107,7 +113,7 @@ final class VoterRules {
    * replacement always becomes a voter. Replacing is right for a former voter that became a learner
    * by losing its disk, and whose node then died.
    */
-  private static Optional<String> surplusLearner(DraftGroup group, DraftNode node) {
+  private static Optional<String> checkNotSurplusLearner(DraftGroup group, DraftNode node) {
     return group.learners.contains(node) && group.voters.size() % 2 == 1
         ? Optional.of(
             "it is only a learner; run flotilla members remove %s %s"
@@ -119,22 +125,28 @@ final class VoterRules {
     for (DraftGroup group : draft.groups) {
       for (DraftNode node : members(group, DraftNode::isLeaving)) {
         String reason = node.name + " is being removed";
-        Optional<String> unsettled = Brakes.settled(group);
+        Optional<String> unsettled = SafetyLimits.checkMembershipSettled(group);
         Optional<DraftNode> target =
             unsettled.isPresent()
                 ? Optional.empty()
-                : targets.ordered(group.voters, group.learners, node, group.bytes);
+                : destinations.selectForOperatorRequest(
+                    group.voters, group.learners, node, group.bytes);
         if (target.isPresent()) {
           draft.add(
-              PlacementRule.DRAIN, group, node, target.get(), reason, anyMove(group, target.get()));
+              PlacementRule.DRAIN,
+              group,
+              node,
+              target.get(),
+              reason,
+              checkMove(group, target.get()));
         } else {
-          String none =
+          String noDestination =
               "no other node answers, has disk space and is not in %s yet; start one"
                   .formatted(group.name);
           String why =
               unsettled
-                  .or(() -> targets.keptFromMajority(group.name, group.voters, node))
-                  .orElse(none);
+                  .or(() -> destinations.explainSiteConflict(group.name, group.voters, node))
+                  .orElse(noDestination);
           draft.addBlocked(PlacementRule.DRAIN, group, node, reason, why);
         }
       }
@@ -143,37 +155,40 @@ final class VoterRules {
 
   void spread() {
     List<DraftNode> usable =
-        draft.nodes().stream().filter(DraftNode::isFit).filter(draft.sites::admits).toList();
+        draft.nodes().stream()
+            .filter(DraftNode::isBalancingTarget)
+            .filter(draft.sites::isInAllowedSite)
+            .toList();
     // Each node without a zone counts as a separate zone.
     int zones = (int) usable.stream().map(n -> n.zone == 0 ? -n.id : n.zone).distinct().count();
     int machines = (int) usable.stream().map(node -> node.machine).distinct().count();
-    int limit = draft.steps.size() + Draft.HORIZON;
+    int limit = draft.steps.size() + Draft.MAX_STEPS_PER_RULE;
     for (DraftGroup group : draft.groups) {
       if (draft.steps.size() < limit
           && group.isActive()
           && !group.movesReplica
-          && isCrowded(group, zones, machines)) {
+          && isPoorlySpread(group, zones, machines)) {
         spread(group, usable);
       }
     }
   }
 
-  private boolean isCrowded(DraftGroup group, int zones, int machines) {
-    return draft.crowding.of(group.voters)
-        > draft.crowding.least(group.voters.size(), zones, machines);
+  private boolean isPoorlySpread(DraftGroup group, int zones, int machines) {
+    return draft.colocationPenalty.of(group.voters)
+        > draft.colocationPenalty.lowerBound(group.voters.size(), zones, machines);
   }
 
-  private record Swap(DraftNode from, DraftNode to, int crowding) {}
+  private record Swap(DraftNode from, DraftNode to, int penalty) {}
 
   private void spread(DraftGroup group, List<DraftNode> usable) {
-    int before = draft.crowding.of(group.voters);
+    int before = draft.colocationPenalty.of(group.voters);
     List<Swap> better = new ArrayList<>();
     for (DraftNode from : group.voters) {
       for (DraftNode to : usable) {
-        int after = draft.crowding.after(group.voters, from, to);
+        int after = draft.colocationPenalty.afterMove(group.voters, from, to);
         if (after < before
-            && !group.has(to)
-            && Brakes.staysInSet(from, to)
+            && !group.hasMember(to)
+            && SafetyLimits.inSameNodeSet(from, to)
             && draft.sites.allows(group.voters, from, to)) {
           better.add(new Swap(from, to, after));
         }
@@ -183,8 +198,8 @@ final class VoterRules {
         better.stream()
             .min(
                 Comparator.comparing(
-                        (Swap swap) -> brakes.capacity(swap.to, group.bytes).isPresent())
-                    .thenComparingInt(Swap::crowding)
+                        (Swap swap) -> limits.checkCapacity(swap.to, group.bytes).isPresent())
+                    .thenComparingInt(Swap::penalty)
                     .thenComparingInt(swap -> swap.to.groups.size() - swap.from.groups.size())
                     .thenComparing(swap -> swap.from.equals(group.leader)));
     if (best.isEmpty()) {
@@ -192,20 +207,22 @@ final class VoterRules {
     }
     DraftNode from = best.get().from;
     DraftNode to = best.get().to;
-    String reason = Crowding.fault(group.name, from, to, before, best.get().crowding);
-    Optional<String> blocked = Brakes.pinned(group).or(() -> brakes.capacity(to, group.bytes));
+    String reason =
+        ColocationPenalty.describeViolation(group.name, from, to, before, best.get().penalty);
+    Optional<String> blocked =
+        SafetyLimits.checkNotPinned(group).or(() -> limits.checkCapacity(to, group.bytes));
     if (blocked.isPresent()) {
       draft.addBlocked(PlacementRule.SPREAD, group, from, reason, blocked.get());
       return;
     }
-    Optional<String> brake =
-        brakes
-            .optional()
-            .or(brakes::urgentFirst)
-            .or(() -> optionalMove(brakes, group))
-            .or(() -> brakes.uptime(to))
-            .or(() -> Brakes.oneSnapshotPerNode(to))
-            .or(brakes::moveLimit);
-    draft.add(PlacementRule.SPREAD, group, from, to, reason, brake);
+    Optional<String> blockReason =
+        limits
+            .checkOptionalStep()
+            .or(limits::checkNoUrgentMoves)
+            .or(() -> checkOptionalMove(limits, group))
+            .or(() -> limits.checkUptime(to))
+            .or(() -> SafetyLimits.checkNoIncomingSnapshot(to))
+            .or(limits::checkMoveLimit);
+    draft.add(PlacementRule.SPREAD, group, from, to, reason, blockReason);
   }
 }

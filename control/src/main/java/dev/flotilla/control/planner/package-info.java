@@ -6,8 +6,9 @@
  *
  * <p>The rules run in the order of {@link dev.flotilla.control.planner.PlacementRule}. Each rule
  * adds its steps to a shared {@code Draft}, a model of the cluster in which running and previously
- * planned steps count as done. {@code Brakes} decides whether a step must wait. A waiting step also
- * counts as done, so that a later rule does not choose a worse step that would have to be undone.
+ * planned steps count as done. {@code SafetyLimits} decides whether a step must wait. A waiting
+ * step also counts as done, so that a later rule does not choose a worse step that would have to be
+ * undone.
  *
  * <p>In an otherwise unchanging cluster the plan converges to empty, because every step lowers one
  * of the following quantities without raising an earlier one: the replicas on dead and draining

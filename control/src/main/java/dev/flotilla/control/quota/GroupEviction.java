@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Evicts keys from one group until it meets its goal (the number of bytes to keep) for each quota.
  * One batch runs at a time, and the quotas are served round-robin. All methods and callbacks run on
- * the serial executor of the {@link QuotaKeeper}.
+ * the serial executor of the {@link QuotaEnforcer}.
  */
 final class GroupEviction {
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(2);
@@ -30,21 +30,21 @@ final class GroupEviction {
    *
    * @param sinceNanos the time since which the group has continuously exceeded its goals for the
    *     quota
-   * @param firstBytes the group's usage at that time
+   * @param initialBytes the group's usage at that time
    */
-  private record Order(FindVictims search, long sinceNanos, long firstBytes) {}
+  private record EvictionTask(FindVictims search, long sinceNanos, long initialBytes) {}
 
-  private record Ended(EvictionGoal goal, long atNanos) {}
+  private record FinishedGoal(EvictionGoal goal, long atNanos) {}
 
   private final int group;
   private final GroupCalls calls;
   private final RouterEnvironment.Ticker ticker;
 
   /** The evictions in progress by quota prefix, in the order in which they run next. */
-  private final LinkedHashMap<ByteString, Order> orders = new LinkedHashMap<>();
+  private final LinkedHashMap<ByteString, EvictionTask> tasks = new LinkedHashMap<>();
 
   /** The most recently finished goal, by quota prefix. */
-  private final Map<ByteString, Ended> ended = new HashMap<>();
+  private final Map<ByteString, FinishedGoal> finished = new HashMap<>();
 
   private boolean running;
 
@@ -59,11 +59,11 @@ final class GroupEviction {
    *
    * @param bytes the group's current usage
    */
-  void order(FindVictims search, long bytes) {
-    orders.merge(
+  void setGoal(FindVictims search, long bytes) {
+    tasks.merge(
         search.getGoal().getPrefix(),
-        new Order(search, ticker.nanoTime(), bytes),
-        (old, _) -> new Order(search, old.sinceNanos, old.firstBytes));
+        new EvictionTask(search, ticker.nanoTime(), bytes),
+        (old, _) -> new EvictionTask(search, old.sinceNanos, old.initialBytes));
   }
 
   /**
@@ -71,46 +71,46 @@ final class GroupEviction {
    * null otherwise.
    */
   @Nullable EvictionGoal goalSince(ByteString prefix, long nanos) {
-    Order order = orders.get(prefix);
-    if (order != null) {
-      return order.search.getGoal();
+    EvictionTask task = tasks.get(prefix);
+    if (task != null) {
+      return task.search.getGoal();
     }
-    Ended last = ended.get(prefix);
+    FinishedGoal last = finished.get(prefix);
     return last != null && last.atNanos - nanos >= 0 ? last.goal : null;
   }
 
   void cancel(ByteString prefix) {
-    orders.remove(prefix);
+    tasks.remove(prefix);
   }
 
   void cancelAll() {
-    orders.clear();
-    ended.clear();
+    tasks.clear();
+    finished.clear();
   }
 
   /**
    * Returns whether the group has been evicting for at least the given time and yet has more bytes
    * than when it began.
    */
-  boolean isLosing(ByteString prefix, long bytes, long forNanos) {
-    Order order = orders.get(prefix);
-    return order != null
-        && ticker.nanoTime() - order.sinceNanos >= forNanos
-        && bytes > order.firstBytes;
+  boolean isFallingBehind(ByteString prefix, long bytes, long forNanos) {
+    EvictionTask task = tasks.get(prefix);
+    return task != null
+        && ticker.nanoTime() - task.sinceNanos >= forNanos
+        && bytes > task.initialBytes;
   }
 
   /** Continues evicting until all goals are reached or a call fails. */
   void resume() {
-    if (running || orders.isEmpty()) {
+    if (running || tasks.isEmpty()) {
       return;
     }
     running = true;
-    Map.Entry<ByteString, Order> first = orders.firstEntry();
+    Map.Entry<ByteString, EvictionTask> first = tasks.firstEntry();
     FindVictims search = first.getValue().search;
-    orders.putLast(first.getKey(), first.getValue());
+    tasks.putLast(first.getKey(), first.getValue());
     ByteString query = QuotaQuery.newBuilder().setFind(search).build().toByteString();
     var _ =
-        QuotaSurvey.resultOf(calls.query(group, query, TIMEOUT_NANOS))
+        QuotaUsageCollector.resultOf(calls.query(group, query, TIMEOUT_NANOS))
             .thenCompose(found -> evict(search.getGoal(), found))
             .thenAccept(result -> afterStep(search, result));
   }
@@ -119,13 +119,13 @@ final class GroupEviction {
       EvictionGoal goal, Optional<QuotaResult> found) {
     if (found.isEmpty()
         || found.get().getVictimsCount() == 0
-        || !orders.containsKey(goal.getPrefix())) {
+        || !tasks.containsKey(goal.getPrefix())) {
       return CompletableFuture.completedFuture(found);
     }
     Evict.Builder evict =
         Evict.newBuilder().setGoal(goal).addAllVictims(found.get().getVictimsList());
     ByteString command = QuotaCommand.newBuilder().setEvict(evict).build().toByteString();
-    return QuotaSurvey.resultOf(calls.command(group, command, TIMEOUT_NANOS));
+    return QuotaUsageCollector.resultOf(calls.command(group, command, TIMEOUT_NANOS));
   }
 
   private void afterStep(FindVictims search, Optional<QuotaResult> result) {
@@ -134,10 +134,10 @@ final class GroupEviction {
       return;
     }
     ByteString prefix = search.getGoal().getPrefix();
-    Order order = orders.get(prefix);
-    if (!result.get().getMore() && order != null && order.search.equals(search)) {
-      orders.remove(prefix);
-      ended.put(prefix, new Ended(search.getGoal(), ticker.nanoTime()));
+    EvictionTask task = tasks.get(prefix);
+    if (!result.get().getMore() && task != null && task.search.equals(search)) {
+      tasks.remove(prefix);
+      finished.put(prefix, new FinishedGoal(search.getGoal(), ticker.nanoTime()));
     }
     resume();
   }

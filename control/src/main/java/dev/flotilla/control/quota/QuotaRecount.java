@@ -40,22 +40,24 @@ final class QuotaRecount {
    * Returns the change that switches over the quotas whose recount has finished, or empty if there
    * are none.
    *
-   * @param answers the groups' usage reports, no two of which cover the same slot
+   * @param reports the groups' usage reports, no two of which cover the same slot
    */
-  static Optional<StateChange> finish(ClusterState state, Collection<QuotaSurvey.Answer> answers) {
+  static Optional<StateChange> finish(
+      ClusterState state, Collection<QuotaUsageCollector.Answer> reports) {
     // All slots must be covered, or the allowance would miss streams in an unresponsive group or in
     // a slot that is being handed over.
-    if (answers.stream().mapToInt(answer -> answer.slots().cardinality()).sum() < Slots.COUNT) {
+    if (reports.stream().mapToInt(report -> report.slots().cardinality()).sum() < Slots.COUNT) {
       return Optional.empty();
     }
     QuotaList.Builder next = QuotaList.newBuilder();
     int switched = 0;
     for (Quota quota : state.quotas()) {
-      List<QuotaUse> uses = answers.stream().map(answer -> answer.use(quota.getPrefix())).toList();
+      List<QuotaUse> usages =
+          reports.stream().map(report -> report.usage(quota.getPrefix())).toList();
       if (switched < QUOTAS_PER_CHANGE
           && isDue(state, quota)
-          && uses.stream().allMatch(QuotaRecount::hasBothCounts)) {
-        next.addQuotas(withExactSizes(quota, uses));
+          && usages.stream().allMatch(QuotaRecount::hasBothCounts)) {
+        next.addQuotas(withExactSizes(quota, usages));
         switched++;
       } else {
         next.addQuotas(quota);
@@ -66,13 +68,13 @@ final class QuotaRecount {
         : Optional.of(new StateChange(state).put(StateKeys.QUOTAS, next.build()));
   }
 
-  private static boolean hasBothCounts(QuotaUse use) {
-    return use.getRule().getRecounts() && !use.getCounting() && use.hasExactBytes();
+  private static boolean hasBothCounts(QuotaUse usage) {
+    return usage.getRule().getRecounts() && !usage.getCounting() && usage.hasExactBytes();
   }
 
-  private static Quota withExactSizes(Quota quota, List<QuotaUse> uses) {
-    long legacy = uses.stream().mapToLong(QuotaUse::getBytes).sum();
-    long exact = uses.stream().mapToLong(QuotaUse::getExactBytes).sum();
+  private static Quota withExactSizes(Quota quota, List<QuotaUse> usages) {
+    long legacy = usages.stream().mapToLong(QuotaUse::getBytes).sum();
+    long exact = usages.stream().mapToLong(QuotaUse::getExactBytes).sum();
     long allowance = exact >= quota.getBytes() ? Math.max(0, exact - legacy) : 0;
     return quota.toBuilder().setExactSizes(true).setAllowanceBytes(allowance).build();
   }

@@ -3,10 +3,10 @@
  * key prefix across all groups.
  *
  * <p>The metadata group stores the list of quotas, and each group counts its own usage. Twice per
- * second, the {@code QuotaKeeper} on the metadata group's leader does the following:
+ * second, the {@code QuotaEnforcer} on the metadata group's leader does the following:
  *
  * <ol>
- *   <li>Queries every group for its usage, and sums the results ({@code QuotaSurvey}).
+ *   <li>Queries every group for its usage, and sums the results ({@code QuotaUsageCollector}).
  *   <li>Sends the current rules, which say which quotas are full, through the Raft log of each
  *       group whose rules are outdated. A group rejects writes when it applies them, so a rejection
  *       is as final as any other result, and no write waits for the global sum.

@@ -49,15 +49,15 @@ public final class LockResolver implements AutoCloseable {
   /**
    * The age at which a transaction is presumed abandoned. A live coordinator finishes much sooner.
    */
-  static final long PATIENCE_MILLIS = 2_000;
+  static final long ABANDONED_AFTER_MILLIS = 2_000;
 
   /**
    * The number of network round trips added to that age, because a coordinator needs longer if the
    * nodes are far apart.
    */
-  private static final int PATIENCE_ROUND_TRIPS = 6;
+  private static final int COORDINATOR_ROUND_TRIPS = 6;
 
-  private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+  private static final long ROUND_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
   /** The node that the resolver runs on. */
   public interface Node {
@@ -71,11 +71,11 @@ public final class LockResolver implements AutoCloseable {
     CompletableFuture<NodeStatus> statusOf(Set<Integer> groups);
 
     /** Called when a primary group reports that an attempt which holds locks did not commit. */
-    default void aborted() {}
+    default void onAborted() {}
   }
 
   /** The task of resolving an attempt's locks, or its commit decision, in one group. */
-  private record Job(int group, Attempt attempt, boolean isDecision) {}
+  private record Resolution(int group, Attempt attempt, boolean isDecision) {}
 
   private final Node node;
   private final GroupCalls groups;
@@ -84,9 +84,9 @@ public final class LockResolver implements AutoCloseable {
   private final Executor serial;
   private final ResolverCalls calls;
   private final PeriodicTask rounds;
-  private final Set<Integer> listing = new HashSet<>();
-  private final Set<Job> jobs = new HashSet<>();
-  private boolean asking;
+  private final Set<Integer> groupsBeingListed = new HashSet<>();
+  private final Set<Resolution> inProgress = new HashSet<>();
+  private boolean statusInFlight;
   private boolean closed;
 
   /**
@@ -126,43 +126,45 @@ public final class LockResolver implements AutoCloseable {
 
   /** Starts the periodic rounds. Must be called only once. */
   public void start() {
-    environment.timer().after(PAUSE_NANOS, () -> serial.execute(this::nextRound));
+    environment.timer().after(ROUND_INTERVAL_NANOS, () -> serial.execute(this::nextRound));
   }
 
   private void nextRound() {
     start();
-    var _ = rounds.start(this::round);
+    var _ = rounds.start(this::runRound);
   }
 
-  private CompletableFuture<?> round() {
+  private CompletableFuture<?> runRound() {
     Set<Integer> unfinished = node.unfinishedGroups();
-    if (!unfinished.isEmpty() && !asking) {
+    if (!unfinished.isEmpty() && !statusInFlight) {
       CompletableFuture<NodeStatus> answer = node.statusOf(unfinished);
-      asking = true;
+      statusInFlight = true;
       var _ =
           answer.whenComplete((status, failure) ->
               serial.execute(() -> {
-                asking = false;
+                statusInFlight = false;
                 if (failure == null) {
                   status.getReplicasList().forEach(this::examine);
                 }
               }));
     }
     return calls
-        .trouble()
+        .currentFailure()
         .map(problem -> CompletableFuture.failedFuture(new IOException(problem)))
         .orElseGet(() -> CompletableFuture.completedFuture(true));
   }
 
-  private long patienceMillis() {
-    return PATIENCE_MILLIS
-        + TimeUnit.NANOSECONDS.toMillis(PATIENCE_ROUND_TRIPS * groups.distanceNanos());
+  private long abandonedAfterMillis() {
+    return ABANDONED_AFTER_MILLIS
+        + TimeUnit.NANOSECONDS.toMillis(COORDINATOR_ROUND_TRIPS * groups.distanceNanos());
   }
 
   private void examine(ReplicaStatus replica) {
     boolean mayHaveWork =
-        replica.getDecisions() > 0 || replica.getOldestLockMillis() >= patienceMillis();
-    if (replica.getRole() == Role.ROLE_LEADER && mayHaveWork && listing.add(replica.getGroup())) {
+        replica.getDecisions() > 0 || replica.getOldestLockMillis() >= abandonedAfterMillis();
+    if (replica.getRole() == Role.ROLE_LEADER
+        && mayHaveWork
+        && groupsBeingListed.add(replica.getGroup())) {
       list(replica.getGroup(), ByteString.EMPTY);
     }
   }
@@ -173,11 +175,11 @@ public final class LockResolver implements AutoCloseable {
         ListUnfinished.newBuilder()
             .setFrom(from)
             .setLimit(TxnLimits.MAX_ATTEMPTS)
-            .setMinAgeMillis(patienceMillis()),
+            .setMinAgeMillis(abandonedAfterMillis()),
         answer -> {
           UnfinishedPage page = answer.orElse(UnfinishedPage.getDefaultInstance());
           if (page.getNext().isEmpty()) {
-            listing.remove(group);
+            groupsBeingListed.remove(group);
           } else {
             list(group, page.getNext());
           }
@@ -190,30 +192,35 @@ public final class LockResolver implements AutoCloseable {
     for (Unfinished lock : page.getLocksList()) {
       locks.computeIfAbsent(lock.getAttempt(), _ -> new ArrayList<>()).addAll(lock.getLocksList());
     }
-    locks.forEach((attempt, held) -> finishLocks(new Job(group, attempt, false), held));
+    locks.forEach((attempt, held) -> finishLocks(new Resolution(group, attempt, false), held));
     for (Unfinished decision : page.getDecisionsList()) {
-      finishDecision(new Job(group, decision.getAttempt(), true), decision.getLocksList());
+      finishDecision(new Resolution(group, decision.getAttempt(), true), decision.getLocksList());
     }
   }
 
-  private void finishLocks(Job job, List<SlotLock> held) {
-    int anchor = layout.get().slots().groupOf(job.attempt.getAnchorSlot());
-    if (!calls.hasRoom(anchor) || !calls.hasRoom(job.group) || !jobs.add(job)) {
+  private void finishLocks(Resolution resolution, List<SlotLock> held) {
+    int primary = layout.get().slots().groupOf(resolution.attempt.getAnchorSlot());
+    if (!calls.hasCapacity(primary)
+        || !calls.hasCapacity(resolution.group)
+        || !inProgress.add(resolution)) {
       return;
     }
-    calls.step(
-        anchor,
-        Command.newBuilder().setAbort(AbortAttempt.newBuilder().setAttempt(job.attempt)),
+    calls.send(
+        primary,
+        Command.newBuilder().setAbort(AbortAttempt.newBuilder().setAttempt(resolution.attempt)),
         answer -> {
           if (answer.isEmpty()) {
-            jobs.remove(job);
+            inProgress.remove(resolution);
             return;
           }
           List<SlotLock> decided = answer.get().getLocksList();
           if (decided.isEmpty()) {
-            node.aborted();
+            node.onAborted();
           }
-          calls.step(job.group, resolve(job, asDecided(held, decided)), _ -> jobs.remove(job));
+          calls.send(
+              resolution.group,
+              resolve(resolution, applyDecision(held, decided)),
+              _ -> inProgress.remove(resolution));
         });
   }
 
@@ -221,7 +228,7 @@ public final class LockResolver implements AutoCloseable {
    * Returns the held locks, each with the lock number (the slot's revision at prepare) that the
    * decision lists for its slot. An unlisted slot gets 0, which rolls its lock back.
    */
-  private static List<SlotLock> asDecided(List<SlotLock> held, List<SlotLock> decided) {
+  private static List<SlotLock> applyDecision(List<SlotLock> held, List<SlotLock> decided) {
     Map<Integer, Long> numbers = new HashMap<>();
     decided.forEach(lock -> numbers.put(lock.getSlot(), lock.getNumber()));
     return held.stream()
@@ -229,46 +236,46 @@ public final class LockResolver implements AutoCloseable {
         .toList();
   }
 
-  private void finishDecision(Job job, List<SlotLock> decided) {
+  private void finishDecision(Resolution resolution, List<SlotLock> decided) {
     SlotTable slots = layout.get().slots();
     SortedMap<Integer, List<SlotLock>> byOwner = new TreeMap<>();
     for (SlotLock lock : decided) {
       byOwner.computeIfAbsent(slots.groupOf(lock.getSlot()), _ -> new ArrayList<>()).add(lock);
     }
-    if (!byOwner.keySet().stream().allMatch(calls::hasRoom)
-        || !calls.hasRoom(job.group)
-        || !jobs.add(job)) {
+    if (!byOwner.keySet().stream().allMatch(calls::hasCapacity)
+        || !calls.hasCapacity(resolution.group)
+        || !inProgress.add(resolution)) {
       return;
     }
     Set<Integer> unanswered = new HashSet<>(byOwner.keySet());
     Set<Integer> unconfirmed = new HashSet<>(byOwner.keySet());
     byOwner.forEach((owner, locks) ->
-        calls.step(
+        calls.send(
             owner,
-            resolve(job, locks),
+            resolve(resolution, locks),
             answer -> {
               unanswered.remove(owner);
               if (answer.isPresent()) {
                 unconfirmed.remove(owner);
               }
               if (unconfirmed.isEmpty()) {
-                forget(job);
+                deleteDecision(resolution);
               } else if (unanswered.isEmpty()) {
-                jobs.remove(job);
+                inProgress.remove(resolution);
               }
             }));
   }
 
-  private static Command.Builder resolve(Job job, List<SlotLock> locks) {
+  private static Command.Builder resolve(Resolution resolution, List<SlotLock> locks) {
     return Command.newBuilder()
-        .setResolve(Resolve.newBuilder().setAttempt(job.attempt).addAllLocks(locks));
+        .setResolve(Resolve.newBuilder().setAttempt(resolution.attempt).addAllLocks(locks));
   }
 
-  private void forget(Job job) {
-    calls.step(
-        job.group,
-        Command.newBuilder().setForget(Forget.newBuilder().addAttempts(job.attempt)),
-        _ -> jobs.remove(job));
+  private void deleteDecision(Resolution resolution) {
+    calls.send(
+        resolution.group,
+        Command.newBuilder().setForget(Forget.newBuilder().addAttempts(resolution.attempt)),
+        _ -> inProgress.remove(resolution));
   }
 
   @Override

@@ -40,16 +40,16 @@ final class ResolverCalls {
    * How long a group's failure is remembered. This exceeds the resolver's polling interval, so a
    * group that has not been called again by then is no longer needed.
    */
-  private static final long FORGET_TROUBLE_NANOS = TimeUnit.SECONDS.toNanos(2);
+  private static final long FAILURE_RETENTION_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-  private record Trouble(String problem, long atNanos) {}
+  private record CallFailure(String problem, long atNanos) {}
 
   private final GroupCalls groups;
   private final IntFunction<String> names;
   private final RouterEnvironment.Ticker ticker;
   private final Executor serial;
-  private final Map<Integer, Integer> running = new HashMap<>();
-  private final SortedMap<Integer, Trouble> troubles = new TreeMap<>();
+  private final Map<Integer, Integer> inFlight = new HashMap<>();
+  private final SortedMap<Integer, CallFailure> failures = new TreeMap<>();
 
   ResolverCalls(
       GroupCalls groups,
@@ -66,99 +66,101 @@ final class ResolverCalls {
    * Returns whether another call to the group may start. A group whose last call failed gets one
    * call at a time.
    */
-  boolean hasRoom(int group) {
-    return running.getOrDefault(group, 0) < (troubles.containsKey(group) ? 1 : MAX_CALLS_PER_GROUP);
+  boolean hasCapacity(int group) {
+    return inFlight.getOrDefault(group, 0)
+        < (failures.containsKey(group) ? 1 : MAX_CALLS_PER_GROUP);
   }
 
   /** Returns why calls to some group are currently failing, or empty if none are. */
-  Optional<String> trouble() {
+  Optional<String> currentFailure() {
     long now = ticker.nanoTime();
-    troubles
+    failures
         .entrySet()
         .removeIf(each ->
-            !running.containsKey(each.getKey())
-                && now - each.getValue().atNanos >= FORGET_TROUBLE_NANOS);
-    return troubles.values().stream().map(Trouble::problem).findFirst();
+            !inFlight.containsKey(each.getKey())
+                && now - each.getValue().atNanos >= FAILURE_RETENTION_NANOS);
+    return failures.values().stream().map(CallFailure::problem).findFirst();
   }
 
   /**
    * Sends a command to a group.
    *
-   * @param then receives the result if the group confirmed the command, or empty otherwise
+   * @param callback receives the result if the group confirmed the command, or empty otherwise
    */
-  void step(int group, Command.Builder step, Consumer<Optional<CommandResult>> then) {
+  void send(int group, Command.Builder command, Consumer<Optional<CommandResult>> callback) {
     CompletableFuture<ByteString> answer =
-        groups.command(group, step.build().toByteString(), TIMEOUT_NANOS);
-    await(
+        groups.command(group, command.build().toByteString(), TIMEOUT_NANOS);
+    track(
         group,
         answer,
         CommandResult.parser(),
         CommandResult::getStatus,
         result -> {
           if (result.isEmpty() || result.get().getStatus() == Status.STATUS_OK) {
-            then.accept(result);
-          } else if (step.hasResolve()) {
+            callback.accept(result);
+          } else if (command.hasResolve()) {
             // Resolving a large transaction takes many commands, each of which makes progress. The
             // result's number says how many slots are done.
-            List<SlotLock> locks = step.getResolve().getLocksList();
-            step.getResolveBuilder()
+            List<SlotLock> locks = command.getResolve().getLocksList();
+            command
+                .getResolveBuilder()
                 .clearLocks()
                 .addAllLocks(locks.subList((int) result.get().getNumber(), locks.size()));
-            step(group, step, then);
+            send(group, command, callback);
           } else {
             // A large transaction cannot be aborted while its lease is valid.
-            then.accept(Optional.empty());
+            callback.accept(Optional.empty());
           }
         });
   }
 
-  void list(int group, ListUnfinished.Builder list, Consumer<Optional<UnfinishedPage>> then) {
+  void list(int group, ListUnfinished.Builder list, Consumer<Optional<UnfinishedPage>> callback) {
     ByteString query = Query.newBuilder().setUnfinished(list).build().toByteString();
-    await(
+    track(
         group,
         groups.query(group, query, TIMEOUT_NANOS),
         QueryResult.parser(),
         QueryResult::getStatus,
-        result -> then.accept(result.map(QueryResult::getUnfinished)));
+        result -> callback.accept(result.map(QueryResult::getUnfinished)));
   }
 
-  private <T> void await(
+  private <T> void track(
       int group,
       CompletableFuture<ByteString> answer,
       Parser<T> parser,
       Function<T, Status> statusOf,
-      Consumer<Optional<T>> then) {
-    running.merge(group, 1, Integer::sum);
+      Consumer<Optional<T>> callback) {
+    inFlight.merge(group, 1, Integer::sum);
     var _ =
         answer.whenComplete((bytes, failure) ->
             serial.execute(() -> {
-              running.computeIfPresent(group, (_, calls) -> calls == 1 ? null : calls - 1);
-              then.accept(
+              inFlight.computeIfPresent(group, (_, calls) -> calls == 1 ? null : calls - 1);
+              callback.accept(
                   failure == null
-                      ? confirmed(group, bytes, parser, statusOf)
-                      : failed(group, "does not answer"));
+                      ? parseResult(group, bytes, parser, statusOf)
+                      : recordFailure(group, "does not answer"));
             }));
   }
 
-  private <T> Optional<T> confirmed(
+  private <T> Optional<T> parseResult(
       int group, ByteString bytes, Parser<T> parser, Function<T, Status> statusOf) {
     T result;
     try {
       result = parser.parseFrom(bytes);
     } catch (InvalidProtocolBufferException e) {
-      return failed(group, "gives an answer that cannot be read");
+      return recordFailure(group, "gives an answer that cannot be read");
     }
-    troubles.remove(group);
+    failures.remove(group);
     Status status = statusOf.apply(result);
     return switch (status) {
       case STATUS_OK, STATUS_IN_PROGRESS -> Optional.of(result);
       case STATUS_WRONG_SHARD, STATUS_SLOT_MOVING -> Optional.empty();
-      default -> failed(group, "answers " + status);
+      default -> recordFailure(group, "answers " + status);
     };
   }
 
-  private <T> Optional<T> failed(int group, String how) {
-    troubles.put(group, new Trouble(names.apply(group) + " " + how, ticker.nanoTime()));
+  private <T> Optional<T> recordFailure(int group, String description) {
+    failures.put(group, new CallFailure(names.apply(group) + " " + description, ticker.nanoTime()));
     return Optional.empty();
   }
 }

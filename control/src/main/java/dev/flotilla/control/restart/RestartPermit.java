@@ -22,20 +22,20 @@ import java.util.function.Supplier;
  */
 public final class RestartPermit {
   /** The interval at which a long-running holder renews the permit. */
-  public static final Duration RENEWAL = Duration.ofSeconds(5);
+  public static final Duration RENEWAL_INTERVAL = Duration.ofSeconds(5);
 
   /**
    * How long an expired permit must be observed unchanged before it is taken over. This prevents a
    * process whose clock is ahead from taking the permit from a holder that still renews it.
    */
-  static final long SILENCE_MILLIS = 3 * RENEWAL.toMillis();
+  static final long ABANDONED_AFTER_MILLIS = 3 * RENEWAL_INTERVAL.toMillis();
 
   /**
    * The result of requesting the permit: either the restart that now holds it, or the reasons for
    * denial.
    */
   public record Answer(Optional<Restart> restart, List<String> obstacles) {
-    static Answer no(List<String> obstacles) {
+    static Answer denied(List<String> obstacles) {
       return new Answer(Optional.empty(), obstacles);
     }
   }
@@ -90,16 +90,16 @@ public final class RestartPermit {
    *
    * @param validity the time after which others may take the permit, unless it is renewed
    */
-  public Answer take(int node, boolean allowDowntime, Duration validity) {
+  public Answer tryAcquire(int node, boolean allowDowntime, Duration validity) {
     ClusterState state = store.read().join();
     Optional<Restart> other = state.restart().filter(restart -> !isOwn(restart));
     if (other.isPresent() && !isAbandoned(state)) {
-      return Answer.no(List.of(describe(other.get(), state)));
+      return Answer.denied(List.of(describe(other.get(), state)));
     }
     ClusterView view = views.get();
     List<String> obstacles = new RestartRule(view).obstacles(node, state, allowDowntime);
     if (!obstacles.isEmpty()) {
-      return Answer.no(obstacles);
+      return Answer.denied(obstacles);
     }
     NodeStatus process =
         view.node(node)
@@ -119,7 +119,7 @@ public final class RestartPermit {
     StateChange change = new StateChange(state).requireNoWrites(StateKeys.SPECS);
     return store.commit(change.put(StateKeys.RESTART, restart)).join().isPresent()
         ? new Answer(Optional.of(restart), List.of())
-        : Answer.no(List.of("another change came between"));
+        : Answer.denied(List.of("another change came between"));
   }
 
   private boolean isAbandoned(ClusterState state) {
@@ -128,7 +128,7 @@ public final class RestartPermit {
       seenRevision = state.revisionOf(StateKeys.RESTART);
       seenSinceMillis = now;
     }
-    return state.restart(now).isEmpty() && now - seenSinceMillis >= SILENCE_MILLIS;
+    return state.restart(now).isEmpty() && now - seenSinceMillis >= ABANDONED_AFTER_MILLIS;
   }
 
   /** Extends the permit, or returns false if the given restart no longer holds it. */

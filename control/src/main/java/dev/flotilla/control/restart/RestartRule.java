@@ -31,14 +31,14 @@ public record RestartRule(ClusterView view) {
     List<String> obstacles = new ArrayList<>();
     for (Group group : view.groups()) {
       GroupSpec spec = state.specs().getOrDefault(group.id(), GroupSpec.getDefaultInstance());
-      if (concerns(node, group, spec)) {
+      if (involvesNode(node, group, spec)) {
         obstacle(node, group, spec, allowDowntime).ifPresent(obstacles::add);
       }
     }
     return obstacles;
   }
 
-  private static boolean concerns(int node, Group group, GroupSpec spec) {
+  private static boolean involvesNode(int node, Group group, GroupSpec spec) {
     return spec.getState() != GroupState.GROUP_STATE_REMOVED
         && (group.member(node).isPresent() || spec.getReplicaMove().getTo() == node);
   }
@@ -49,23 +49,24 @@ public record RestartRule(ClusterView view) {
     }
     // A membership change that is waiting for a stopped node must not prevent that node from
     // starting.
-    if (answers(node) && (spec.hasReplicaMove() || isChanging(group))) {
+    if (isReachable(node) && (spec.hasReplicaMove() || isChanging(group))) {
       return Optional.of("the members of " + group.name() + " are changing");
     }
     List<Member> others = group.voters().stream().filter(it -> it.node().id() != node).toList();
-    boolean needsNode = needs(group, node);
+    boolean needsNode = needsForQuorum(group, node);
     if (needsNode && !allowDowntime) {
       return Optional.of(group.name() + " has too few voters to spare one");
     }
-    List<Member> lacking = others.stream().filter(it -> !lack(it, group).isEmpty()).toList();
-    return others.size() - lacking.size() >= (needsNode ? others.size() : majority(group))
+    List<Member> unreliable =
+        others.stream().filter(it -> !voterProblem(it, group).isEmpty()).toList();
+    return others.size() - unreliable.size() >= (needsNode ? others.size() : majority(group))
         ? Optional.empty()
         : Optional.of(
             "%s would lose its majority: %s"
                 .formatted(
                     group.name(),
-                    lacking.stream()
-                        .map(it -> it.node().name() + " " + lack(it, group))
+                    unreliable.stream()
+                        .map(it -> it.node().name() + " " + voterProblem(it, group))
                         .collect(Collectors.joining(", "))));
   }
 
@@ -80,10 +81,13 @@ public record RestartRule(ClusterView view) {
    * Returns the groups that have no quorum without the node, even if all other voters are healthy.
    */
   public List<String> groupsThatNeed(int node) {
-    return view.groups().stream().filter(group -> needs(group, node)).map(Group::name).toList();
+    return view.groups().stream()
+        .filter(group -> needsForQuorum(group, node))
+        .map(Group::name)
+        .toList();
   }
 
-  private static boolean needs(Group group, int node) {
+  private static boolean needsForQuorum(Group group, int node) {
     return group.member(node).filter(Member::voter).isPresent()
         && group.voters().size() - 1 < majority(group);
   }
@@ -103,7 +107,7 @@ public record RestartRule(ClusterView view) {
    * Returns why a voter cannot be relied on, such as {@code is behind}, or an empty string if it
    * can.
    */
-  private static String lack(Member member, Group group) {
+  private static String voterProblem(Member member, Group group) {
     // Each voter must respond directly, because the leader's recent contact may have been with a
     // process that has since exited.
     if (!member.node().answers()) {
@@ -130,9 +134,9 @@ public record RestartRule(ClusterView view) {
   /**
    * Returns why the restart is not complete, such as {@code is behind in g1}, or empty if it is.
    */
-  public Optional<String> whyNotBack(Restart restart) {
+  public Optional<String> incompleteReason(Restart restart) {
     int id = restart.getNode();
-    if (!answers(id)) {
+    if (!isReachable(id)) {
       return Optional.of("does not answer");
     }
     if (!isNewProcess(view.node(id).orElseThrow().status(), restart)) {
@@ -141,9 +145,9 @@ public record RestartRule(ClusterView view) {
     for (Group group : view.groups()) {
       Member member = group.member(id).orElse(null);
       if (member != null) {
-        String lack = group.leader() == null ? "has no leader" : lack(member, group);
-        if (!lack.isEmpty()) {
-          return Optional.of(lack + " in " + group.name());
+        String problem = group.leader() == null ? "has no leader" : voterProblem(member, group);
+        if (!problem.isEmpty()) {
+          return Optional.of(problem + " in " + group.name());
         }
       }
     }
@@ -161,7 +165,7 @@ public record RestartRule(ClusterView view) {
         || status.getUptimeMillis() < sinceBegin + restart.getUptimeMillis() / 2;
   }
 
-  private boolean answers(int node) {
+  private boolean isReachable(int node) {
     return view.node(node).filter(ClusterView.Node::answers).isPresent();
   }
 }

@@ -96,7 +96,7 @@ public final class EtcdSnapshotFile {
   }
 
   /** Returns whether the stream starts with the magic bytes, regardless of the format version. */
-  public static boolean begins(InputStream in) throws IOException {
+  public static boolean startsWithMagic(InputStream in) throws IOException {
     return Arrays.equals(in.readNBytes(MAGIC.length), MAGIC);
   }
 
@@ -137,7 +137,7 @@ public final class EtcdSnapshotFile {
    */
   public static EtcdSnapshotHeader readHeader(InputStream from) throws IOException {
     DataInputStream in = new DataInputStream(from);
-    if (!begins(in)) {
+    if (!startsWithMagic(in)) {
       throw new IOException(
           "is no snapshot of Flotilla. To bring in the keys of an etcd, see flotilla import");
     }
@@ -154,7 +154,7 @@ public final class EtcdSnapshotFile {
       }
       byte[] header = new byte[length];
       in.readFully(header);
-      return checked(EtcdSnapshotHeader.parseFrom(header));
+      return validate(EtcdSnapshotHeader.parseFrom(header));
     } catch (InvalidProtocolBufferException e) {
       throw new IOException("is damaged: its header cannot be read", e);
     } catch (EOFException e) {
@@ -166,7 +166,7 @@ public final class EtcdSnapshotFile {
    * Rejects a header with invalid files, or with a feature level (the cluster-wide format version)
    * from a later release.
    */
-  private static EtcdSnapshotHeader checked(EtcdSnapshotHeader header) throws IOException {
+  private static EtcdSnapshotHeader validate(EtcdSnapshotHeader header) throws IOException {
     if (header.getLevel() > Levels.NEWEST) {
       throw new IOException(
           "is of level %d, and this release knows the levels up to %d"

@@ -1,7 +1,7 @@
 package dev.flotilla.control.source;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.control.source.SourceNodes.Reads;
+import dev.flotilla.control.source.SourceNodes.ReadKind;
 import dev.flotilla.proto.source.v1.BackupSourceGrpc.BackupSourceBlockingStub;
 import dev.flotilla.proto.source.v1.CheckpointId;
 import dev.flotilla.proto.source.v1.FileRange;
@@ -15,38 +15,40 @@ import java.util.function.Function;
  * checkpoint on the node until this object is closed.
  */
 final class GrpcCheckpoint implements SourceCheckpoint {
-  private static final Duration KEEP_EVERY = Duration.ofSeconds(10);
-  private static final Duration READ = Duration.ofSeconds(30);
-  private static final Duration NOTICE = Duration.ofSeconds(3);
+  private static final Duration KEEP_ALIVE_INTERVAL = Duration.ofSeconds(10);
+  private static final Duration READ_TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration NOTIFY_TIMEOUT = Duration.ofSeconds(3);
   private static final int READ_BYTES = 1 << 20;
 
   private final SourceNodes nodes;
   private final String address;
   private final OpenedCheckpoint description;
-  private final Duration patience;
-  private final Renewal renewal;
+  private final Duration retryTimeout;
+  private final Renewal keepAlive;
 
   GrpcCheckpoint(
-      SourceNodes nodes, String address, OpenedCheckpoint description, Duration patience) {
+      SourceNodes nodes, String address, OpenedCheckpoint description, Duration retryTimeout) {
     this.nodes = nodes;
     this.address = address;
     this.description = description;
-    this.patience = patience;
-    this.renewal = new Renewal(KEEP_EVERY, () -> tell(node -> node.keepCheckpoint(id())));
+    this.retryTimeout = retryTimeout;
+    this.keepAlive =
+        new Renewal(KEEP_ALIVE_INTERVAL, () -> notifyNode(node -> node.keepCheckpoint(id())));
   }
 
   private CheckpointId id() {
     return CheckpointId.newBuilder().setId(description.getId()).build();
   }
 
-  private void tell(Function<BackupSourceBlockingStub, CheckpointId> notice)
+  private void notifyNode(Function<BackupSourceBlockingStub, CheckpointId> rpc)
       throws SourceException {
-    SourceRetries.run(purpose(), Duration.ZERO, _ -> notice.apply(nodes.stub(address, NOTICE)));
+    SourceRetries.run(
+        purpose(), Duration.ZERO, _ -> rpc.apply(nodes.stub(address, NOTIFY_TIMEOUT)));
   }
 
   private <T> T call(Function<BackupSourceBlockingStub, T> call) throws SourceException {
     return SourceRetries.run(
-        purpose(), patience, _ -> nodes.read(address, Reads.CHECKPOINT, READ, call));
+        purpose(), retryTimeout, _ -> nodes.read(address, ReadKind.CHECKPOINT, READ_TIMEOUT, call));
   }
 
   private String purpose() {
@@ -74,15 +76,15 @@ final class GrpcCheckpoint implements SourceCheckpoint {
 
   @Override
   public InputStream read(Part part) {
-    return new PiecewiseStream(
+    return new ReadAheadStream(
         part.length(),
         READ_BYTES,
-        Reads.CHECKPOINT.limit,
+        ReadKind.CHECKPOINT.limit,
         (from, length) -> call(node -> node.readCheckpoint(range(part, from, length))).getData());
   }
 
   @Override
   public void close() {
-    renewal.end(() -> tell(node -> node.closeCheckpoint(id())));
+    keepAlive.closeAndRun(() -> notifyNode(node -> node.closeCheckpoint(id())));
   }
 }

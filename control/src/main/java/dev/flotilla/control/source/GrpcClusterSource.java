@@ -2,9 +2,9 @@ package dev.flotilla.control.source;
 
 import static dev.flotilla.control.source.SourceRetries.unavailable;
 
-import dev.flotilla.control.source.NodeSurvey.Located;
 import dev.flotilla.control.source.SourceException.Reason;
-import dev.flotilla.control.source.SourceNodes.Reads;
+import dev.flotilla.control.source.SourceNodes.ReadKind;
+import dev.flotilla.control.source.TopologySnapshot.LocatedReplica;
 import dev.flotilla.net.Network;
 import dev.flotilla.proto.client.v1.ClusterLayout;
 import dev.flotilla.proto.source.v1.BackupSourceGrpc.BackupSourceBlockingStub;
@@ -34,20 +34,20 @@ import org.jspecify.annotations.Nullable;
  * addresses.
  */
 public final class GrpcClusterSource implements ClusterSource {
-  private static final Duration PATIENCE = Duration.ofSeconds(15);
-  private static final Duration CALL = Duration.ofSeconds(10);
+  private static final Duration DEFAULT_RETRY_TIMEOUT = Duration.ofSeconds(15);
+  private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
 
   /** The timeout for opening a checkpoint, which has to wait for the state machine to flush. */
-  private static final Duration CHECKPOINT = Duration.ofMinutes(1);
+  private static final Duration CHECKPOINT_TIMEOUT = Duration.ofMinutes(1);
 
   /**
    * The number of attempts that try only the preferred replica. Several are needed because a
    * follower learns of a commit only with the next heartbeat.
    */
-  private static final int ATTEMPTS_AT_FIRST_CHOICE = 6;
+  private static final int PREFERRED_REPLICA_ATTEMPTS = 6;
 
   private final SourceNodes nodes;
-  private final Duration patience;
+  private final Duration retryTimeout;
 
   /**
    * Creates a client.
@@ -57,30 +57,30 @@ public final class GrpcClusterSource implements ClusterSource {
    *     closes it
    */
   public GrpcClusterSource(String clusterId, Collection<String> seeds, Network network) {
-    this(clusterId, seeds, network, PATIENCE);
+    this(clusterId, seeds, network, DEFAULT_RETRY_TIMEOUT);
   }
 
   /**
    * Creates a client with a custom retry timeout.
    *
-   * @param patience how long a failing call is retried
+   * @param retryTimeout how long a failing call is retried
    */
   public GrpcClusterSource(
-      String clusterId, Collection<String> seeds, Network network, Duration patience) {
+      String clusterId, Collection<String> seeds, Network network, Duration retryTimeout) {
     this.nodes = new SourceNodes(clusterId, seeds, network);
-    this.patience = patience;
+    this.retryTimeout = retryTimeout;
   }
 
   @Override
   public ClusterLayout layout() throws SourceException {
-    return SourceRetries.run("reach the cluster", patience, nodes::survey).layout();
+    return SourceRetries.run("reach the cluster", retryTimeout, nodes::pollTopology).layout();
   }
 
   @Override
   public RecordReply record() throws SourceException {
-    return atMeta(
+    return callMetaLeader(
         "read the record of backups",
-        patience,
+        retryTimeout,
         node -> node.readRecord(ReadRecordRequest.getDefaultInstance()));
   }
 
@@ -94,9 +94,10 @@ public final class GrpcClusterSource implements ClusterSource {
             .setTtlMillis(Math.toIntExact(ttl.toMillis()))
             .build();
     return new GrpcWriterLease(
-        (request, time) -> atMeta("change the target", time, node -> node.updateRecord(request)),
+        (request, timeout) ->
+            callMetaLeader("change the target", timeout, node -> node.updateRecord(request)),
         identity,
-        patience);
+        retryTimeout);
   }
 
   /**
@@ -110,29 +111,30 @@ public final class GrpcClusterSource implements ClusterSource {
             .setStep(UpdateRecordRequest.Step.STEP_RETIRE)
             .setTarget(target)
             .build();
-    var _ = atMeta("retire the target", patience, node -> node.updateRecord(request));
+    var _ = callMetaLeader("retire the target", retryTimeout, node -> node.updateRecord(request));
   }
 
   @Override
   public Cut cut() throws SourceException {
-    return atMeta(
+    return callMetaLeader(
         "take a consistent cut",
-        patience,
+        retryTimeout,
         node -> node.takeCut(TakeCutRequest.getDefaultInstance()));
   }
 
-  private <T> T atMeta(String purpose, Duration time, Function<BackupSourceBlockingStub, T> call)
+  private <T> T callMetaLeader(
+      String purpose, Duration timeout, Function<BackupSourceBlockingStub, T> call)
       throws SourceException {
     return SourceRetries.run(
         purpose,
-        time,
+        timeout,
         attempt -> {
-          Located leader =
+          LocatedReplica leader =
               nodes
-                  .known(attempt)
+                  .topology(attempt)
                   .metaLeader()
                   .orElseThrow(() -> unavailable("meta has no leader"));
-          return call.apply(nodes.stub(leader.address(), CALL));
+          return call.apply(nodes.stub(leader.address(), CALL_TIMEOUT));
         });
   }
 
@@ -141,20 +143,20 @@ public final class GrpcClusterSource implements ClusterSource {
     AtomicLong minIndex = new AtomicLong();
     return SourceRetries.run(
         "take a checkpoint of group " + group,
-        patience,
+        retryTimeout,
         attempt -> {
-          List<Located> replicas = replicasOf(nodes.survey(attempt), group);
+          List<LocatedReplica> replicas = replicasOf(nodes.pollTopology(attempt), group);
           // The first poll fixes the required index, because under load a follower never has the
           // very latest commit.
           minIndex.compareAndSet(
               0, replicas.stream().mapToLong(r -> r.replica().getCommitIndex()).max().orElse(0));
-          List<Located> choices =
+          List<LocatedReplica> choices =
               replicas.stream()
                   .sorted(
                       Comparator.comparing(
-                              (Located r) -> r.node().status().getNode() != preferredNode)
-                          .thenComparing(Located::leads))
-                  .limit(attempt < ATTEMPTS_AT_FIRST_CHOICE ? 1 : replicas.size())
+                              (LocatedReplica r) -> r.node().status().getNode() != preferredNode)
+                          .thenComparing(LocatedReplica::isLeader))
+                  .limit(attempt < PREFERRED_REPLICA_ATTEMPTS ? 1 : replicas.size())
                   .toList();
           return open(
               choices,
@@ -165,12 +167,13 @@ public final class GrpcClusterSource implements ClusterSource {
         });
   }
 
-  private SourceCheckpoint open(List<Located> choices, OpenCheckpointRequest request) {
+  private SourceCheckpoint open(List<LocatedReplica> choices, OpenCheckpointRequest request) {
     StatusRuntimeException failure = unavailable("no replica answers");
-    for (Located choice : choices) {
+    for (LocatedReplica choice : choices) {
       try {
-        OpenedCheckpoint opened = nodes.stub(choice.address(), CHECKPOINT).openCheckpoint(request);
-        return new GrpcCheckpoint(nodes, choice.address(), opened, patience);
+        OpenedCheckpoint opened =
+            nodes.stub(choice.address(), CHECKPOINT_TIMEOUT).openCheckpoint(request);
+        return new GrpcCheckpoint(nodes, choice.address(), opened, retryTimeout);
       } catch (StatusRuntimeException e) {
         failure = e;
       }
@@ -188,32 +191,34 @@ public final class GrpcClusterSource implements ClusterSource {
             .build();
     return SourceRetries.run(
         "read the log of group " + group + " from " + fromIndex,
-        patience,
+        retryTimeout,
         attempt -> {
-          NodeSurvey survey = nodes.known(attempt);
-          if (attempt == 0 && survey.replicasOf(group).isEmpty()) {
+          TopologySnapshot topology = nodes.topology(attempt);
+          if (attempt == 0 && topology.replicasOf(group).isEmpty()) {
             throw unavailable("no replica is known");
           }
-          return page(replicasOf(survey, group), request, attempt > 0);
+          return readPage(replicasOf(topology, group), request, attempt > 0);
         });
   }
 
   /**
    * Reads a log page from the first replica that can serve it.
    *
-   * @param surveyIsNew whether the replica list was just refreshed; only then is compaction
+   * @param replicasAreFresh whether the replica list was just refreshed; only then is compaction
    *     reported as final, because a stale list may omit a replica that has the entries
    */
-  private LogPage page(List<Located> replicas, ReadLogRequest request, boolean surveyIsNew)
+  private LogPage readPage(
+      List<LocatedReplica> replicas, ReadLogRequest request, boolean replicasAreFresh)
       throws InterruptedException {
     StatusRuntimeException failure = unavailable("no replica answers");
     @Nullable StatusRuntimeException compacted = null;
-    for (Located replica : replicas) {
+    for (LocatedReplica replica : replicas) {
       try {
         LogPage page =
-            nodes.read(replica.address(), Reads.LOG, CALL, node -> node.readLog(request));
+            nodes.read(
+                replica.address(), ReadKind.LOG, CALL_TIMEOUT, node -> node.readLog(request));
         if (!page.getFromLeader()) {
-          nodes.forget();
+          nodes.invalidateTopology();
         }
         // Once a replica has reported compaction, an empty page indicates a lagging replica and not
         // the end of the log.
@@ -228,14 +233,15 @@ public final class GrpcClusterSource implements ClusterSource {
     if (compacted == null) {
       throw failure;
     }
-    throw surveyIsNew ? compacted : unavailable(String.valueOf(compacted.getMessage()));
+    throw replicasAreFresh ? compacted : unavailable(String.valueOf(compacted.getMessage()));
   }
 
-  private static List<Located> replicasOf(NodeSurvey survey, int group) throws SourceException {
-    if (survey.lacks(group)) {
+  private static List<LocatedReplica> replicasOf(TopologySnapshot topology, int group)
+      throws SourceException {
+    if (topology.isGroupAbsent(group)) {
       throw new SourceException(Reason.NO_SUCH_GROUP, "The cluster has no group " + group + ".");
     }
-    return survey.replicasOf(group);
+    return topology.replicasOf(group);
   }
 
   @Override

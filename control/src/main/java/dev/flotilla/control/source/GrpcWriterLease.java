@@ -16,50 +16,50 @@ import org.jspecify.annotations.Nullable;
  * its reply arrived (H4 in docs/internals/hazards.md).
  */
 final class GrpcWriterLease implements WriterLease {
-  private static final Duration RELEASE_PATIENCE = Duration.ofSeconds(2);
+  private static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(2);
 
-  interface Updates {
-    RecordReply send(UpdateRecordRequest request, Duration patience) throws SourceException;
+  interface RecordUpdater {
+    RecordReply send(UpdateRecordRequest request, Duration retryTimeout) throws SourceException;
   }
 
-  private final Updates updates;
+  private final RecordUpdater updater;
   private final UpdateRecordRequest identity;
   private final Duration ttl;
-  private final Duration patience;
+  private final Duration retryTimeout;
   private final BackupRecord record;
   private final Renewal renewal;
   private final AtomicLong validUntilNanos = new AtomicLong(System.nanoTime());
-  private volatile @Nullable String lost;
+  private volatile @Nullable String lostReason;
 
   /**
    * Acquires the lease.
    *
    * @param identity a request template with the target, the writer's name and token, and the TTL
    */
-  GrpcWriterLease(Updates updates, UpdateRecordRequest identity, Duration patience)
+  GrpcWriterLease(RecordUpdater updater, UpdateRecordRequest identity, Duration retryTimeout)
       throws SourceException {
-    this.updates = updates;
+    this.updater = updater;
     this.identity = identity;
     this.ttl = Duration.ofMillis(identity.getTtlMillis());
-    this.patience = patience;
-    this.record = extend(step(Step.STEP_ACQUIRE)).getRecord();
-    this.renewal = new Renewal(ttl.dividedBy(4), () -> extend(step(Step.STEP_RENEW)));
+    this.retryTimeout = retryTimeout;
+    this.record = extend(newRequest(Step.STEP_ACQUIRE)).getRecord();
+    this.renewal = new Renewal(ttl.dividedBy(4), () -> extend(newRequest(Step.STEP_RENEW)));
   }
 
-  private UpdateRecordRequest.Builder step(Step step) {
+  private UpdateRecordRequest.Builder newRequest(Step step) {
     return identity.toBuilder().setStep(step);
   }
 
   private RecordReply extend(UpdateRecordRequest.Builder request) throws SourceException {
     long sentNanos = System.nanoTime();
     try {
-      RecordReply reply = updates.send(request.build(), patience);
+      RecordReply reply = updater.send(request.build(), retryTimeout);
       // The metadata group's clock may run up to one eighth faster than real time.
       validUntilNanos.accumulateAndGet(sentNanos + ttl.toNanos() * 7 / 8, Math::max);
       return reply;
     } catch (SourceException e) {
       if (e.reason() == Reason.LEASE_LOST) {
-        lost = e.getMessage();
+        lostReason = e.getMessage();
       }
       throw e;
     }
@@ -72,7 +72,7 @@ final class GrpcWriterLease implements WriterLease {
 
   @Override
   public RecordReply report(ArchiveProgress progress) throws SourceException {
-    return extend(step(Step.STEP_RENEW).setProgress(progress));
+    return extend(newRequest(Step.STEP_RENEW).setProgress(progress));
   }
 
   /**
@@ -80,14 +80,14 @@ final class GrpcWriterLease implements WriterLease {
    */
   @Override
   public BackupRecord leaveGeneration(long generation) throws SourceException {
-    return extend(step(Step.STEP_RENEW).setLeaveGeneration(generation)).getRecord();
+    return extend(newRequest(Step.STEP_RENEW).setLeaveGeneration(generation)).getRecord();
   }
 
   @Override
   public void check() throws SourceException {
-    String why = lost;
-    if (why != null) {
-      throw new SourceException(Reason.LEASE_LOST, why);
+    String reason = lostReason;
+    if (reason != null) {
+      throw new SourceException(Reason.LEASE_LOST, reason);
     }
     if (System.nanoTime() - validUntilNanos.get() >= 0) {
       throw new SourceException(
@@ -97,7 +97,7 @@ final class GrpcWriterLease implements WriterLease {
 
   @Override
   public void close() {
-    lost = "The lease for " + identity.getTarget() + " is released.";
-    renewal.end(() -> updates.send(step(Step.STEP_RELEASE).build(), RELEASE_PATIENCE));
+    lostReason = "The lease for " + identity.getTarget() + " is released.";
+    renewal.closeAndRun(() -> updater.send(newRequest(Step.STEP_RELEASE).build(), RELEASE_TIMEOUT));
   }
 }

@@ -9,7 +9,7 @@ import java.time.Duration;
  * continue while the owner is blocked.
  */
 final class Renewal implements AutoCloseable {
-  interface Step {
+  interface Action {
     void run() throws SourceException;
   }
 
@@ -19,13 +19,13 @@ final class Renewal implements AutoCloseable {
    * Starts renewing. Renewal stops if the lease or checkpoint is permanently lost, which the owner
    * discovers on its next call.
    */
-  Renewal(Duration period, Step step) {
-    task.repeat(period, () -> renew(step));
+  Renewal(Duration period, Action action) {
+    task.repeat(period, () -> renew(action));
   }
 
-  private void renew(Step step) throws SourceException {
+  private void renew(Action action) throws SourceException {
     try {
-      step.run();
+      action.run();
     } catch (SourceException e) {
       if (e.reason() == SourceException.Reason.LEASE_LOST
           || e.reason() == SourceException.Reason.CHECKPOINT_LOST) {
@@ -39,10 +39,10 @@ final class Renewal implements AutoCloseable {
    * Stops renewing and attempts a final action, such as a release, even if the current thread is
    * interrupted.
    */
-  void end(Step last) {
+  void closeAndRun(Action finalAction) {
     close();
     boolean interrupted = Thread.interrupted();
-    task.run(last::run);
+    task.run(finalAction::run);
     if (interrupted) {
       Thread.currentThread().interrupt();
     }

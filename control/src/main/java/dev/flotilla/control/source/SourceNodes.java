@@ -37,19 +37,19 @@ import org.jspecify.annotations.Nullable;
  * members and the locations of their replicas. Thread-safe.
  */
 final class SourceNodes implements AutoCloseable {
-  private static final Duration SURVEY = Duration.ofSeconds(3);
+  private static final Duration POLL_TIMEOUT = Duration.ofSeconds(3);
 
   /**
    * How long a poll waits for slower nodes after the first response. Each retry of a call extends
    * the wait by the same amount.
    */
-  private static final Duration GRACE = Duration.ofMillis(300);
+  private static final Duration STRAGGLER_WAIT = Duration.ofMillis(300);
 
   /**
    * The kinds of read, each with its own limit of concurrent calls per node. A node rejects more
    * than 16 concurrent calls, and a slow checkpoint transfer must not block log reads.
    */
-  enum Reads {
+  enum ReadKind {
     LOG(8),
 
     /** Four reads of one megabyte each fill the connection's flow-control window. */
@@ -57,21 +57,21 @@ final class SourceNodes implements AutoCloseable {
 
     final int limit;
 
-    Reads(int limit) {
+    ReadKind(int limit) {
       this.limit = limit;
     }
   }
 
-  private record Lane(String address, Reads kind) {}
+  private record LimiterKey(String address, ReadKind kind) {}
 
-  private record Reply(NodeSurvey.@Nullable Answer answer, Status status) {}
+  private record Reply(TopologySnapshot.@Nullable Answer answer, Status status) {}
 
   private final String clusterId;
   private final List<String> seeds;
   private final Network network;
-  private final Map<Lane, Semaphore> lanes = new ConcurrentHashMap<>();
-  private volatile Set<String> learned = Set.of();
-  private volatile @Nullable NodeSurvey last;
+  private final Map<LimiterKey, Semaphore> limiters = new ConcurrentHashMap<>();
+  private volatile Set<String> discoveredAddresses = Set.of();
+  private volatile @Nullable TopologySnapshot cachedTopology;
 
   // Guarded by this.
   private final Map<String, ManagedChannel> channels = new TreeMap<>();
@@ -89,26 +89,27 @@ final class SourceNodes implements AutoCloseable {
 
   /** Runs a read once the node's concurrency limit allows it. The timeout starts only then. */
   <T> T read(
-      String address, Reads kind, Duration timeout, Function<BackupSourceBlockingStub, T> call)
+      String address, ReadKind kind, Duration timeout, Function<BackupSourceBlockingStub, T> call)
       throws InterruptedException {
-    Semaphore room =
-        lanes.computeIfAbsent(new Lane(address, kind), _ -> new Semaphore(kind.limit, true));
-    room.acquire();
+    Semaphore limiter =
+        limiters.computeIfAbsent(
+            new LimiterKey(address, kind), _ -> new Semaphore(kind.limit, true));
+    limiter.acquire();
     try {
       return call.apply(stub(address, timeout));
     } finally {
-      room.release();
+      limiter.release();
     }
   }
 
   /** Returns the cached topology for a call's first attempt, and polls again for each retry. */
-  NodeSurvey known(int attempt) throws InterruptedException {
-    NodeSurvey known = last;
-    return known == null || attempt > 0 ? survey(attempt) : known;
+  TopologySnapshot topology(int attempt) throws InterruptedException {
+    TopologySnapshot cached = cachedTopology;
+    return cached == null || attempt > 0 ? pollTopology(attempt) : cached;
   }
 
-  void forget() {
-    last = null;
+  void invalidateTopology() {
+    cachedTopology = null;
   }
 
   /**
@@ -116,40 +117,41 @@ final class SourceNodes implements AutoCloseable {
    *
    * @throws StatusRuntimeException if no node responds
    */
-  NodeSurvey survey(int attempt) throws InterruptedException {
-    Set<String> asked = addresses();
-    NodeSurvey survey = survey(asked, attempt);
-    if (!asked.containsAll(learned)) {
-      survey = survey(addresses(), attempt);
+  TopologySnapshot pollTopology(int attempt) throws InterruptedException {
+    Set<String> polled = addresses();
+    TopologySnapshot topology = pollTopology(polled, attempt);
+    if (!polled.containsAll(discoveredAddresses)) {
+      topology = pollTopology(addresses(), attempt);
     }
-    last = survey;
-    return survey;
+    cachedTopology = topology;
+    return topology;
   }
 
   private Set<String> addresses() {
     Set<String> addresses = new TreeSet<>(seeds);
-    addresses.addAll(learned);
+    addresses.addAll(discoveredAddresses);
     return addresses;
   }
 
-  private NodeSurvey survey(Set<String> addresses, int attempt) throws InterruptedException {
+  private TopologySnapshot pollTopology(Set<String> addresses, int attempt)
+      throws InterruptedException {
     BlockingQueue<Reply> replies = new LinkedBlockingQueue<>();
-    addresses.forEach(address -> Thread.startVirtualThread(() -> replies.add(ask(address))));
-    SortedMap<Integer, NodeSurvey.Answer> answers = new TreeMap<>();
+    addresses.forEach(address -> Thread.startVirtualThread(() -> replies.add(queryNode(address))));
+    SortedMap<Integer, TopologySnapshot.Answer> answers = new TreeMap<>();
     List<Status> failures = new ArrayList<>();
-    long endNanos = System.nanoTime() + 3 * SURVEY.toNanos();
+    long endNanos = System.nanoTime() + 3 * POLL_TIMEOUT.toNanos();
     for (int i = 0; i < addresses.size(); i++) {
       Reply reply = replies.poll(endNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
       if (reply == null) {
         break;
       }
-      NodeSurvey.Answer answer = reply.answer();
+      TopologySnapshot.Answer answer = reply.answer();
       if (answer == null) {
         failures.add(reply.status());
         continue;
       }
       if (answers.isEmpty()) {
-        endNanos = System.nanoTime() + (attempt + 1) * GRACE.toNanos();
+        endNanos = System.nanoTime() + (attempt + 1) * STRAGGLER_WAIT.toNanos();
       }
       answers.putIfAbsent(answer.status().getNode(), answer);
     }
@@ -161,9 +163,9 @@ final class SourceNodes implements AutoCloseable {
           .orElse(Status.UNAVAILABLE.withDescription("no node answers"))
           .asRuntimeException();
     }
-    NodeSurvey survey = new NodeSurvey(List.copyOf(answers.values()));
-    learned = addressesIn(survey.layout());
-    return survey;
+    TopologySnapshot topology = new TopologySnapshot(List.copyOf(answers.values()));
+    discoveredAddresses = addressesIn(topology.layout());
+    return topology;
   }
 
   private static Set<String> addressesIn(ClusterLayout layout) {
@@ -175,14 +177,14 @@ final class SourceNodes implements AutoCloseable {
     return addresses;
   }
 
-  private Reply ask(String address) {
+  private Reply queryNode(String address) {
     try {
       ManagedChannel channel = channel(address);
       // Reconnect immediately instead of waiting for gRPC's exponential backoff.
       channel.resetConnectBackoff();
       ClusterLayout layout =
           ClientGrpc.newBlockingStub(channel)
-              .withDeadlineAfter(SURVEY)
+              .withDeadlineAfter(POLL_TIMEOUT)
               .layout(LayoutRequest.getDefaultInstance());
       if (!layout.getClusterId().equals(clusterId)) {
         return new Reply(
@@ -196,8 +198,8 @@ final class SourceNodes implements AutoCloseable {
               .setCaller(Program.newBuilder().setNewestLevel(Levels.NEWEST))
               .build();
       NodeStatus status =
-          AdminGrpc.newBlockingStub(channel).withDeadlineAfter(SURVEY).status(request);
-      return new Reply(new NodeSurvey.Answer(address, status, layout), Status.OK);
+          AdminGrpc.newBlockingStub(channel).withDeadlineAfter(POLL_TIMEOUT).status(request);
+      return new Reply(new TopologySnapshot.Answer(address, status, layout), Status.OK);
     } catch (StatusRuntimeException e) {
       Throwable cause = e.getStatus().getCause();
       String why = cause == null ? e.getStatus().getDescription() : cause.getMessage();

@@ -13,8 +13,8 @@ import java.util.concurrent.ThreadLocalRandom;
  * or times out.
  */
 final class SourceRetries {
-  private static final Duration FIRST_PAUSE = Duration.ofMillis(50);
-  private static final Duration LONGEST_PAUSE = Duration.ofSeconds(1);
+  private static final Duration INITIAL_BACKOFF = Duration.ofMillis(50);
+  private static final Duration MAX_BACKOFF = Duration.ofSeconds(1);
 
   interface Call<T> {
     /**
@@ -31,25 +31,25 @@ final class SourceRetries {
    * Runs the call with retries.
    *
    * @param purpose a verb phrase that completes the error message "Cannot ..."
-   * @param patience the time after which a failed attempt is no longer retried
+   * @param retryTimeout the time after which a failed attempt is no longer retried
    */
-  static <T> T run(String purpose, Duration patience, Call<T> call) throws SourceException {
-    long endNanos = System.nanoTime() + patience.toNanos();
-    Backoff pauses =
-        new Backoff(FIRST_PAUSE.toNanos(), LONGEST_PAUSE.toNanos(), ThreadLocalRandom.current());
+  static <T> T run(String purpose, Duration retryTimeout, Call<T> call) throws SourceException {
+    long endNanos = System.nanoTime() + retryTimeout.toNanos();
+    Backoff backoff =
+        new Backoff(INITIAL_BACKOFF.toNanos(), MAX_BACKOFF.toNanos(), ThreadLocalRandom.current());
     try {
       for (int attempt = 0; ; attempt++) {
         try {
           return call.run(attempt);
         } catch (StatusRuntimeException e) {
-          Optional<Reason> refusal = refusal(e.getStatus());
-          if (refusal.isPresent() || System.nanoTime() - endNanos >= 0) {
+          Optional<Reason> permanentFailure = permanentFailure(e.getStatus());
+          if (permanentFailure.isPresent() || System.nanoTime() - endNanos >= 0) {
             throw new SourceException(
-                refusal.orElse(Reason.UNAVAILABLE),
+                permanentFailure.orElse(Reason.UNAVAILABLE),
                 "Cannot " + purpose + ": " + describe(e.getStatus()) + ".");
           }
         }
-        Thread.sleep(Duration.ofNanos(pauses.nextNanos()));
+        Thread.sleep(Duration.ofNanos(backoff.nextNanos()));
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -57,12 +57,12 @@ final class SourceRetries {
     }
   }
 
-  static StatusRuntimeException unavailable(String why) {
-    return Status.UNAVAILABLE.withDescription(why).asRuntimeException();
+  static StatusRuntimeException unavailable(String description) {
+    return Status.UNAVAILABLE.withDescription(description).asRuntimeException();
   }
 
   /** Returns the reason if the status is a permanent failure, or empty if a retry may succeed. */
-  private static Optional<Reason> refusal(Status status) {
+  private static Optional<Reason> permanentFailure(Status status) {
     return switch (status.getCode()) {
       case PERMISSION_DENIED, FAILED_PRECONDITION, INVALID_ARGUMENT, UNIMPLEMENTED ->
           Optional.of(Reason.REFUSED);

@@ -55,9 +55,9 @@ public final class ClusterState {
   private final SortedMap<Integer, HealthMark> health;
 
   /**
-   * The cached result of {@link #wantedSlots}, computed lazily because most readers never need it.
+   * The cached result of {@link #desiredSlots}, computed lazily because most readers never need it.
    */
-  private volatile @Nullable SlotTable wanted;
+  private volatile @Nullable SlotTable cachedDesiredSlots;
 
   private ClusterState(MetaCopy copy) {
     this.copy = copy;
@@ -165,7 +165,7 @@ public final class ClusterState {
 
   /** Returns the maximum value size that is in effect in every group. */
   public int valueLimit() {
-    return valueLimitOf(copy).orElse(ValueLimits.EARLIER_BYTES);
+    return valueLimitOf(copy).orElse(ValueLimits.LEGACY_MAX_BYTES);
   }
 
   /**
@@ -183,13 +183,13 @@ public final class ClusterState {
    * Returns an operator's request to raise the maximum value size, until all groups have applied
    * it.
    */
-  public Optional<RaiseValueLimit> raise() {
-    return record(StateKeys.RAISE, RaiseValueLimit.parser());
+  public Optional<RaiseValueLimit> pendingValueLimit() {
+    return record(StateKeys.PENDING_VALUE_LIMIT, RaiseValueLimit.parser());
   }
 
   /** Returns the {@link #valueLimit} that will apply once any pending increase is complete. */
-  public int wantedValueLimit() {
-    return raise().map(RaiseValueLimit::getMaxValueBytes).orElse(valueLimit());
+  public int desiredValueLimit() {
+    return pendingValueLimit().map(RaiseValueLimit::getMaxValueBytes).orElse(valueLimit());
   }
 
   /**
@@ -317,21 +317,21 @@ public final class ClusterState {
    * migrations move {@link #slots}. Without an active group, as at feature level 2, this is the
    * current assignment.
    */
-  public SlotTable wantedSlots() {
-    SlotTable known = wanted;
-    if (known == null) {
-      known = ring(spec -> spec.getState() == GroupState.GROUP_STATE_ACTIVE);
-      wanted = known;
+  public SlotTable desiredSlots() {
+    SlotTable cached = cachedDesiredSlots;
+    if (cached == null) {
+      cached = ring(spec -> spec.getState() == GroupState.GROUP_STATE_ACTIVE);
+      cachedDesiredSlots = cached;
     }
-    return known;
+    return cached;
   }
 
-  /** Returns what {@link #wantedSlots} will be once the bootstrapping groups are active. */
+  /** Returns what {@link #desiredSlots} will be once the bootstrapping groups are active. */
   public SlotTable finalSlots() {
-    Predicate<GroupSpec> founding = spec -> spec.getState() == GroupState.GROUP_STATE_FOUNDING;
-    return specs.values().stream().noneMatch(founding)
-        ? wantedSlots()
-        : ring(founding.or(spec -> spec.getState() == GroupState.GROUP_STATE_ACTIVE));
+    Predicate<GroupSpec> bootstrapping = spec -> spec.getState() == GroupState.GROUP_STATE_FOUNDING;
+    return specs.values().stream().noneMatch(bootstrapping)
+        ? desiredSlots()
+        : ring(bootstrapping.or(spec -> spec.getState() == GroupState.GROUP_STATE_ACTIVE));
   }
 
   private SlotTable ring(Predicate<GroupSpec> onRing) {
@@ -339,7 +339,7 @@ public final class ClusterState {
     return ring.isEmpty() ? slots : Ring.table(ring, slots.epoch());
   }
 
-  /** Returns the groups on the ring, which fully determine {@link #wantedSlots}. */
+  /** Returns the groups on the ring, which fully determine {@link #desiredSlots}. */
   public List<RingGroup> ringGroups() {
     return ringGroups(spec -> spec.getState() == GroupState.GROUP_STATE_ACTIVE);
   }

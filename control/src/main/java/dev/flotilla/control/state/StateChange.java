@@ -24,7 +24,7 @@ import java.util.TreeSet;
  * therefore harmless.
  */
 public final class StateChange {
-  private final ClusterState basis;
+  private final ClusterState baseState;
 
   /** The writes by key, where an empty value means deletion. */
   private final SortedMap<String, Optional<MessageLite>> writes = new TreeMap<>();
@@ -32,8 +32,8 @@ public final class StateChange {
   private final SortedSet<String> requiredKeys = new TreeSet<>();
   private final SortedSet<String> requiredPrefixes = new TreeSet<>();
 
-  public StateChange(ClusterState basis) {
-    this.basis = basis;
+  public StateChange(ClusterState baseState) {
+    this.baseState = baseState;
   }
 
   /** Adds the key to the read set, so that the change commits only if the key is unchanged. */
@@ -96,7 +96,7 @@ public final class StateChange {
 
   /** Returns the state after this change, assuming no other writes. */
   public ClusterState result() {
-    return result(basis.revision() + 1);
+    return result(baseState.revision() + 1);
   }
 
   /**
@@ -104,7 +104,7 @@ public final class StateChange {
    * writes.
    */
   public ClusterState result(long revision) {
-    SortedMap<String, MetaCopy.Entry> entries = new TreeMap<>(basis.copy().entries());
+    SortedMap<String, MetaCopy.Entry> entries = new TreeMap<>(baseState.copy().entries());
     writes.forEach((key, record) ->
         record.ifPresentOrElse(
             written -> entries.put(key, new MetaCopy.Entry(written.toByteString(), revision)),
@@ -114,8 +114,8 @@ public final class StateChange {
 
   public MetaTransaction toTransaction() {
     MetaTransaction transaction = new MetaTransaction();
-    requiredKeys.forEach(key -> transaction.ifRevision(key, basis.revisionOf(key)));
-    requiredPrefixes.forEach(prefix -> transaction.ifNotWrittenAfter(prefix, basis.revision()));
+    requiredKeys.forEach(key -> transaction.ifRevision(key, baseState.revisionOf(key)));
+    requiredPrefixes.forEach(prefix -> transaction.ifNotWrittenAfter(prefix, baseState.revision()));
     writes.forEach((key, record) ->
         record.ifPresentOrElse(
             written -> transaction.put(key, written.toByteString()),

@@ -22,7 +22,7 @@ public final class StateKeys {
   public static final String QUOTAS = PREFIX + "quotas";
 
   /** The maximum value size that is being rolled out to the groups, from feature level 6 on. */
-  public static final String RAISE = PREFIX + "raise";
+  public static final String PENDING_VALUE_LIMIT = PREFIX + "raise";
 
   /**
    * The id, in hexadecimal, that a restore assigned to this history of the cluster. Only a restored

@@ -21,7 +21,7 @@ public interface StateStore {
    */
   CompletableFuture<OptionalLong> commit(StateChange change);
 
-  static StateStore in(MetaStore meta) {
+  static StateStore backedBy(MetaStore meta) {
     return new StateStore() {
       @Override
       public CompletableFuture<ClusterState> read() {

@@ -2,7 +2,7 @@ package dev.flotilla.control.upgrade;
 
 import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.state.ClusterState;
-import dev.flotilla.control.state.Genesis;
+import dev.flotilla.control.state.InitialClusterState;
 import dev.flotilla.control.state.StateChange;
 import dev.flotilla.control.state.StateStore;
 import dev.flotilla.proto.level.Levels;
@@ -18,7 +18,7 @@ import java.util.concurrent.CompletableFuture;
 public final class Finalization {
   /** Raises the format version of a node's data directory. */
   @FunctionalInterface
-  public interface Folders {
+  public interface FormatUpgrader {
     /**
      * Raises the format. The future completes in bounded time, with the reason for failure or empty
      * on success.
@@ -45,19 +45,20 @@ public final class Finalization {
   public record Interrupted(List<String> reasons) implements Result {}
 
   private final StateStore store;
-  private final Folders folders;
-  private final Genesis genesis;
+  private final FormatUpgrader formatUpgrader;
+  private final InitialClusterState initialState;
 
   /**
    * Creates a finalization.
    *
-   * @param genesis the state described by the configuration file, which is needed because release
-   *     0.1 stored no group weights in the metadata group
+   * @param initialState the state described by the configuration file, which is needed because
+   *     release 0.1 stored no group weights in the metadata group
    */
-  public Finalization(StateStore store, Folders folders, Genesis genesis) {
+  public Finalization(
+      StateStore store, FormatUpgrader formatUpgrader, InitialClusterState initialState) {
     this.store = store;
-    this.folders = folders;
-    this.genesis = genesis;
+    this.formatUpgrader = formatUpgrader;
+    this.initialState = initialState;
   }
 
   /**
@@ -71,16 +72,16 @@ public final class Finalization {
     if (report.level() < Levels.NEWEST && !obstacles.isEmpty()) {
       return CompletableFuture.completedFuture(new Refused(obstacles));
     }
-    return store.read().thenCompose(state -> raise(state, report));
+    return store.read().thenCompose(state -> raiseLevel(state, report));
   }
 
-  private CompletableFuture<Result> raise(ClusterState state, UpgradeReport report) {
+  private CompletableFuture<Result> raiseLevel(ClusterState state, UpgradeReport report) {
     if (state.level() >= Levels.NEWEST) {
       return CompletableFuture.completedFuture(new Done(false));
     }
     StateChange change;
     try {
-      change = genesis.upgrade(state);
+      change = initialState.upgrade(state);
     } catch (IllegalArgumentException e) {
       return CompletableFuture.completedFuture(
           new Refused(List.of(String.valueOf(e.getMessage()))));
@@ -102,7 +103,7 @@ public final class Finalization {
             .filter(report::isMember)
             .filter(node -> node.status().getFormat() < Levels.NEWEST)
             .map(node ->
-                folders
+                formatUpgrader
                     .raiseFormat(node, Levels.NEWEST)
                     .thenApply(failure -> failure.map(why -> node.name() + ": " + why)))
             .toList();

@@ -44,7 +44,7 @@ public record UpgradeReport(ClusterView view) {
    * Returns whether every reachable node that supports the newest feature level has seen it take
    * effect.
    */
-  public boolean isSettled() {
+  public boolean isLevelPropagated() {
     return view.nodes().stream()
         .filter(UpgradeReport::isUpToDate)
         .allMatch(node -> node.status().getLevel() >= Levels.NEWEST);
@@ -89,10 +89,12 @@ public record UpgradeReport(ClusterView view) {
    */
   public List<String> obstacles(boolean force) {
     List<String> obstacles = new ArrayList<>();
-    for (ClusterView.Node node : nodesInTheWay()) {
+    for (ClusterView.Node node : blockingNodes()) {
       obstacles.add(
           node.name()
-              + (node.answers() ? runs(node.status().getNewestLevel()) : " does not answer"));
+              + (node.answers()
+                  ? describeRelease(node.status().getNewestLevel())
+                  : " does not answer"));
     }
     // Only a leader is guaranteed to know all of its group's members.
     for (ClusterView.Group group : view.groups()) {
@@ -108,7 +110,7 @@ public record UpgradeReport(ClusterView view) {
               obstacles.add(
                   "the balancer at "
                       + each.getAddress()
-                      + runs(each.getProgram().getNewestLevel())));
+                      + describeRelease(each.getProgram().getNewestLevel())));
     }
     return obstacles;
   }
@@ -117,7 +119,7 @@ public record UpgradeReport(ClusterView view) {
    * Returns the nodes that are required for finalizing but are unreachable or run an earlier
    * release.
    */
-  public List<ClusterView.Node> nodesInTheWay() {
+  public List<ClusterView.Node> blockingNodes() {
     // From feature level 3 on, a node without replicas may receive some at any time.
     return view.nodes().stream()
         .filter(node -> isMember(node) || (node.answers() && level() >= Levels.V0_2))
@@ -125,7 +127,7 @@ public record UpgradeReport(ClusterView view) {
         .toList();
   }
 
-  private static String runs(int newestLevel) {
+  private static String describeRelease(int newestLevel) {
     return " runs release " + Levels.release(newestLevel);
   }
 

@@ -92,7 +92,7 @@ final class BackupRecordsTest {
     apply(step(STEP_RENEW, 1).setProgress(progress.setRestorableMillis(500).putArchived(1, 9)));
     apply(step(STEP_RENEW, 1).setProgress(progress.clearRestorableMillis()));
     TargetRecord left = apply(step(STEP_RELEASE, 1));
-    assertThat(left.getKeepLogMillis()).isEqualTo(BackupRecords.SUCCESSOR_MILLIS);
+    assertThat(left.getKeepLogMillis()).isEqualTo(BackupRecords.ARCHIVER_RESTART_GRACE_MILLIS);
     assertThat(left.getProgress().getArchivedMap()).containsEntry(1, 9L);
 
     ArchiveProgress found = apply(step(STEP_ACQUIRE, 2)).getProgress();
@@ -208,7 +208,7 @@ final class BackupRecordsTest {
     Function<Integer, BackupRecord> at =
         level ->
             BackupRecords.update(
-                record, report, new BackupRecords.Moment(nowMillis, 7_000, level), random);
+                record, report, new BackupRecords.UpdateContext(nowMillis, 7_000, level), random);
 
     assertThat(at.apply(Levels.V0_3).getTargetsOrThrow("/backups").getAllFields().keySet())
         .as("the fields of release 0.3")

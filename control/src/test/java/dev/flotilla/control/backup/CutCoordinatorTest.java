@@ -114,7 +114,7 @@ final class CutCoordinatorTest implements CutCalls {
 
   private void assertVoid(ClusterState state, String why) {
     assertThatThrownBy(attempt(state)::join)
-        .hasCauseInstanceOf(VoidCutException.class)
+        .hasCauseInstanceOf(CutFailedException.class)
         .hasMessageContaining(why);
   }
 

@@ -68,19 +68,19 @@ final class ChangingClusterViewTest {
   @Test
   void aGroupIsAnOutageOnlyOnceItHasSlots() {
     addG2AndLoseItsNodes();
-    ClusterView founding = poll().with(cluster.state);
+    ClusterView founding = poll().withState(cluster.state);
     assertThat(findingsAbout("g2", founding)).isEmpty();
     assertThat(founding.events()).noneMatch(event -> "g2".equals(event.group()));
     assertThat(founding.overview().progress().steps())
         .containsExactly("founding g2: waits for n4, n5, n6");
 
     setStateOfG2(GroupState.GROUP_STATE_ACTIVE);
-    assertThat(findingsAbout("g2", poll().with(cluster.state)))
+    assertThat(findingsAbout("g2", poll().withState(cluster.state)))
         .extracting(Finding::severity)
         .containsExactly(Severity.WARN);
 
     cluster.finishMoves();
-    assertThat(findingsAbout("g2", poll().with(cluster.state)))
+    assertThat(findingsAbout("g2", poll().withState(cluster.state)))
         .extracting(Finding::severity)
         .containsExactly(Severity.BAD);
   }
@@ -95,7 +95,7 @@ final class ChangingClusterViewTest {
     ClusterView polled = poll();
     assertThat(polled.group(2)).isPresent();
 
-    ClusterView view = polled.with(cluster.state);
+    ClusterView view = polled.withState(cluster.state);
     assertThat(view.group(2)).isEmpty();
     assertThat(view.nodes()).extracting(ClusterView.Node::id).containsExactly(1, 2, 3, 4, 5);
     assertThat(view.events())
@@ -106,10 +106,10 @@ final class ChangingClusterViewTest {
   @Test
   void aNodeThatIsDownIsNoSpareButAFinding() {
     cluster.down.add(4); // before the first poll, which so does not learn its name
-    assertThat(poll().with(cluster.state).spareNodes()).containsExactly("n5", "n6");
+    assertThat(poll().withState(cluster.state).spareNodes()).containsExactly("n5", "n6");
 
     cluster.down.add(5);
-    ClusterView view = poll().with(cluster.state);
+    ClusterView view = poll().withState(cluster.state);
     assertThat(view.spareNodes()).containsExactly("n6");
     for (String node : List.of("n4", "n5")) {
       assertThat(findingsAbout(node, view))
@@ -124,7 +124,7 @@ final class ChangingClusterViewTest {
     }
 
     cluster.down.clear();
-    ClusterView back = poll().with(cluster.state);
+    ClusterView back = poll().withState(cluster.state);
     assertThat(back.spareNodes()).containsExactly("n4", "n5", "n6");
     assertThat(findingsAbout("n4", back)).isEmpty();
   }
@@ -136,7 +136,7 @@ final class ChangingClusterViewTest {
             .put(FakeCluster.node(4).toBuilder().setPaused(true).build())
             .put(FakeCluster.node(5).toBuilder().setState(NodeState.NODE_STATE_DRAINING).build()));
     cluster.down.addAll(List.of(4, 5, 6));
-    assertThat(poll().with(cluster.state).diagnosis().findings())
+    assertThat(poll().withState(cluster.state).diagnosis().findings())
         .filteredOn(finding -> finding.runbook() == Runbook.NODE_DOWN)
         .flatExtracting(Finding::subjects)
         .containsExactly("n6");
@@ -156,10 +156,10 @@ final class ChangingClusterViewTest {
                     .setProblem("g2 has no leader")
                     .build()));
     atMillis += 59_000;
-    assertThat(poll().with(cluster.state).diagnosis().findings())
+    assertThat(poll().withState(cluster.state).diagnosis().findings())
         .noneMatch(finding -> finding.runbook() == Runbook.MOVE_STUCK);
     atMillis += 1_000;
-    assertThat(poll().with(cluster.state).diagnosis().findings())
+    assertThat(poll().withState(cluster.state).diagnosis().findings())
         .filteredOn(finding -> finding.runbook() == Runbook.MOVE_STUCK)
         .singleElement()
         .extracting(Finding::text)

@@ -95,7 +95,7 @@ final class ClusterViewTest {
     assertThat(group.leader().node().name()).isEqualTo("n1");
     assertThat(group.term()).isEqualTo(4);
     assertThat(group.missingVoters()).isEmpty();
-    assertThat(group.takesWrites()).isTrue();
+    assertThat(group.acceptsWrites()).isTrue();
     assertThat(group.members()).extracting(Member::lag).containsExactly(0L, 0L, 40L);
     assertThat(group.members()).extracting(Member::sinceContactMillis).containsExactly(0L, 7L, 9L);
     assertThat(view().cluster()).isEqualTo("c1");
@@ -131,7 +131,7 @@ final class ClusterViewTest {
     Group group = lost.groups().getFirst();
     assertThat(group.leader()).isNull();
     assertThat(group.hasQuorum()).isTrue();
-    assertThat(group.takesWrites()).isFalse();
+    assertThat(group.acceptsWrites()).isFalse();
     assertThat(group.members())
         .extracting(Member::state)
         .containsExactly(State.UNREACHABLE, State.FOLLOWER, State.CANDIDATE);
@@ -152,7 +152,7 @@ final class ClusterViewTest {
     silent(3);
     Group group = group();
     assertThat(group.hasQuorum()).isFalse();
-    assertThat(group.lackingForQuorum()).isEqualTo(1);
+    assertThat(group.quorumShortfall()).isEqualTo(1);
     assertThat(group.missingVoters())
         .extracting(member -> member.node().id())
         .containsExactly(2, 3);

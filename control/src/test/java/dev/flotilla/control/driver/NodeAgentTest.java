@@ -76,7 +76,7 @@ final class NodeAgentTest implements NodeAgent.Node, RouterEnvironment.Timer {
   }
 
   @Override
-  public CompletableFuture<?> found() {
+  public CompletableFuture<?> bootstrapClusterState() {
     throw new AssertionError();
   }
 

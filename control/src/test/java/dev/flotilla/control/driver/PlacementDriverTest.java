@@ -35,12 +35,12 @@ class PlacementDriverTest {
   private final PlacementListener listener =
       new PlacementListener() {
         @Override
-        public void started(PlanStep step, ClusterState state) {
+        public void onStepStarted(PlanStep step, ClusterState state) {
           heard.add("started " + step.action(state));
         }
 
         @Override
-        public void ended(PlanStep step, boolean done, ClusterState state) {
+        public void onStepEnded(PlanStep step, boolean done, ClusterState state) {
           heard.add((done ? "done " : "given up ") + step.action(state));
         }
       };
@@ -237,7 +237,7 @@ class PlacementDriverTest {
     assertThat(heard).isEmpty();
     cluster.pass(A_MOMENT);
     assertThat(List.of(points(1), points(2))).containsExactly(244, 0);
-    assertThat(cluster.state.wantedSlots().slotCount(1)).isBetween(slots * 9 / 10, slots - 1);
+    assertThat(cluster.state.desiredSlots().slotCount(1)).isBetween(slots * 9 / 10, slots - 1);
     assertThat(cluster.state.movesAllowed()).isTrue();
     assertThat(waits()).containsExactly("slots are moving already");
   }

@@ -8,7 +8,7 @@ import dev.flotilla.client.routing.Layout;
 import dev.flotilla.control.ring.Ring;
 import dev.flotilla.control.ring.RingGroup;
 import dev.flotilla.control.state.ClusterState;
-import dev.flotilla.control.state.Genesis;
+import dev.flotilla.control.state.InitialClusterState;
 import dev.flotilla.control.state.StateChange;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
@@ -39,7 +39,7 @@ final class ReplicaPlanTest {
       members.addMembers(Member.newBuilder().setNode(node).setVoter(true));
     }
     return new StateChange(
-            new Genesis(layout, ring, Settings.getDefaultInstance(), List.of()).state())
+            new InitialClusterState(layout, ring, Settings.getDefaultInstance(), List.of()).state())
         .put(spec.build())
         .put(GroupLayout.newBuilder().setId(GROUP).setName("g2").setMembers(members).build())
         .result();

@@ -15,10 +15,10 @@ final class BalancerHeartbeatsTest {
 
     scene.losePacketsOf(1, 2);
     scene.cluster.pass(Duration.ofSeconds(2));
-    assertThat(addresses).filteredOn(links::isHostSilent).containsExactly("host2:8080");
+    assertThat(addresses).filteredOn(links::isHostUnresponsive).containsExactly("host2:8080");
 
     scene.losePacketsOf(0, 2);
     scene.cluster.pass(Duration.ofSeconds(5));
-    assertThat(addresses).noneMatch(links::isHostSilent);
+    assertThat(addresses).noneMatch(links::isHostUnresponsive);
   }
 }

@@ -197,7 +197,7 @@ final class HealthMonitorTest {
     scene.cluster.down.add(3);
     assertThat(scene.until(() -> !scene.health(3).isAlive()))
         .isBetween(ofMillis(1_500), ofMillis(2_700));
-    assertThat(scene.monitor.reports().answers(3)).isFalse();
+    assertThat(scene.monitor.reports().hasResponded(3)).isFalse();
     assertThat(scene.until(() -> scene.health(3).isDead()))
         .isBetween(ofSeconds(599), ofSeconds(601));
     assertThat(scene.cluster.state.health().get(3).getLiveness()).isEqualTo(Liveness.LIVENESS_DEAD);

@@ -201,7 +201,7 @@ final class HealthScene {
               (delay.applyAsLong(from, to) + (lost ? 204 : 0)) * MILLIS,
               () -> {
                 if (heartbeat.hasBalancer()) {
-                  reporters.get(to).heard(from, heartbeat.getBalancer());
+                  reporters.get(to).onBalancerHeartbeat(from, heartbeat.getBalancer());
                 }
                 after(from, 0, () -> answer.complete(lost));
               });

@@ -19,41 +19,41 @@ final class NodeHistoryTest {
   void aNodeThatRunsWellIsSickAfterTwoReports() {
     report(20, Score.PERFECT, 0);
     report(2, NO_BALANCER, 0);
-    assertThat(history.isSick(SETTINGS)).isTrue();
+    assertThat(history.shouldDegrade(SETTINGS)).isTrue();
   }
 
   @Test
   void balancersGetTimeToFindANodeThatWasSilent() {
     report(20, Score.PERFECT, 0);
     for (int i = 0; i < 8; i++) {
-      assess(Score.SILENT);
+      assess(Score.UNRESPONSIVE);
     }
     assertThat(history.isSuspect()).isTrue();
     report(15, NO_BALANCER, 0);
-    assertThat(history.isSick(SETTINGS)).isFalse();
+    assertThat(history.shouldDegrade(SETTINGS)).isFalse();
     report(7, NO_BALANCER, 0);
-    assertThat(history.isSick(SETTINGS)).isTrue();
+    assertThat(history.shouldDegrade(SETTINGS)).isTrue();
   }
 
   @Test
   void aNodeThatGetsNoCpuHasTheUsualWait() {
     report(59, NO_BALANCER, 0.5f);
-    assertThat(history.isSick(SETTINGS)).isFalse();
+    assertThat(history.shouldDegrade(SETTINGS)).isFalse();
     report(1, NO_BALANCER, 0.5f);
-    assertThat(history.isSick(SETTINGS)).isTrue();
+    assertThat(history.shouldDegrade(SETTINGS)).isTrue();
   }
 
   private void report(int times, Score score, float pausedShare) {
     HealthReport health = HealthReport.newBuilder().setPausedShare(pausedShare).build();
     for (int i = 0; i < times; i++) {
-      history.answered(NodeStatus.newBuilder().setHealth(health).build(), nowNanos, SETTINGS);
+      history.onStatus(NodeStatus.newBuilder().setHealth(health).build(), nowNanos, SETTINGS);
       assess(score);
     }
   }
 
   private void assess(Score score) {
     nowNanos += SETTINGS.intervalNanos();
-    history.detect(nowNanos, SETTINGS);
+    history.updateSuspicion(nowNanos, SETTINGS);
     history.advance(SETTINGS.intervalNanos(), score, true, SETTINGS);
   }
 }

@@ -115,6 +115,6 @@ final class ScoresTest {
     fsyncMillis(1, 1);
     node(3);
     assertThat(score(3)).isEqualTo(Score.PERFECT);
-    assertThat(score(4)).isEqualTo(Score.SILENT);
+    assertThat(score(4)).isEqualTo(Score.UNRESPONSIVE);
   }
 }

@@ -160,7 +160,7 @@ final class AbandonedTransactionsTest implements LockResolver.Node {
   }
 
   @Override
-  public void aborted() {
+  public void onAborted() {
     aborts++;
   }
 

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 
 /** The raiser in a real driver, over real state machines. It lies here for the scene. */
 class LimitRaiserTest {
-  private static final int BYTES = ValueLimits.EARLIER_BYTES + 1;
+  private static final int BYTES = ValueLimits.LEGACY_MAX_BYTES + 1;
 
   private final MoveScene scene = new MoveScene(1);
 
@@ -44,13 +44,13 @@ class LimitRaiserTest {
     assertThat(scene.cluster.operations.raiseValueLimit(BYTES, false).join().changed()).isTrue();
     scene.cluster.pass(Duration.ofSeconds(10));
     assertThat(writeTo(1)).isEqualTo(Status.STATUS_OK);
-    assertThat(scene.cluster.state.valueLimit()).isEqualTo(ValueLimits.EARLIER_BYTES);
+    assertThat(scene.cluster.state.valueLimit()).isEqualTo(ValueLimits.LEGACY_MAX_BYTES);
 
     first.close();
     scene.group(2).down = false;
     scene.drive();
     scene.runUntil(() -> scene.cluster.state.valueLimit() == BYTES);
-    assertThat(scene.cluster.state.raise()).isEmpty();
+    assertThat(scene.cluster.state.pendingValueLimit()).isEmpty();
     scene.group(2).failOver();
     assertThat(writeTo(2)).isEqualTo(Status.STATUS_OK);
   }

@@ -120,7 +120,7 @@ final class MoveScene implements GroupCalls, StateStore, MoveListener {
     PlacementSettings given = PlacementSettings.DEFAULT.with("background-percent", "" + percent);
     cluster.apply(
         new StateChange(cluster.state)
-            .put(StateKeys.PLACEMENT, given.into(cluster.state.placement())));
+            .put(StateKeys.PLACEMENT, given.storeIn(cluster.state.placement())));
   }
 
   /** Gives each group so many reads that moves get only their floor. */
@@ -185,7 +185,7 @@ final class MoveScene implements GroupCalls, StateStore, MoveListener {
     runUntil(() ->
         cluster.millis() % 100 == 0
             && cluster.state.moves().isEmpty()
-            && cluster.state.slots().owners().equals(cluster.state.wantedSlots().owners()));
+            && cluster.state.slots().owners().equals(cluster.state.desiredSlots().owners()));
     groups.forEach((id, group) -> {
       group.failOver();
       assertThat(group.leader.stats().ownedSlots()).isEqualTo(cluster.state.slots().slotCount(id));
@@ -211,7 +211,7 @@ final class MoveScene implements GroupCalls, StateStore, MoveListener {
   List<String> movingTags(int count) {
     return IntStream.range(0, Slots.COUNT)
         .mapToObj(i -> "{" + i + "}")
-        .filter(tag -> ownerOf(tag) != cluster.state.wantedSlots().groupOf(slotOf(tag)))
+        .filter(tag -> ownerOf(tag) != cluster.state.desiredSlots().groupOf(slotOf(tag)))
         .limit(count)
         .toList();
   }
@@ -305,17 +305,17 @@ final class MoveScene implements GroupCalls, StateStore, MoveListener {
   }
 
   @Override
-  public void completed(Move move) {
+  public void onCompleted(Move move) {
     completed.add(move);
   }
 
   @Override
-  public void failed(Move move) {
+  public void onFailed(Move move) {
     failed.add(move);
   }
 
   @Override
-  public void paused(long nanos) {
+  public void onPauseEnded(long nanos) {
     pauses.add(nanos);
   }
 }

@@ -62,7 +62,7 @@ class ClusterOperationsTest {
         .isBetween(3500, 4700);
     assertThat(result.bytes()).isBetween(250L << 20, 350L << 20);
     assertThat(cluster.state.movesAllowed()).isTrue();
-    assertThat(cluster.state.wantedSlots().slotCount(4)).as("not before it is founded").isZero();
+    assertThat(cluster.state.desiredSlots().slotCount(4)).as("not before it is founded").isZero();
     assertThat(add("g5").join().nodes()).containsExactly("n7", "n8", "n9");
   }
 
@@ -108,7 +108,7 @@ class ClusterOperationsTest {
   @Test
   void addingADrainingGroupKeepsItAndARemovedIdIsNotUsedAgain() {
     operations.removeGroup("g2", false, NOW).join();
-    assertThat(cluster.state.wantedSlots().slotCount(2)).isZero();
+    assertThat(cluster.state.desiredSlots().slotCount(2)).isZero();
     assertThat(add("g2").join().slots()).isZero();
     assertThat(stateOf(2)).isEqualTo(GroupState.GROUP_STATE_ACTIVE);
 
@@ -289,7 +289,7 @@ class ClusterOperationsTest {
     int total = operations.setWeight("g1", 3, NOW).join().slots();
     List<Integer> owners = new ArrayList<>(cluster.state.slots().owners());
     for (int slot = 0, moved = 0; moved < 1_000; slot++) {
-      int wanted = cluster.state.wantedSlots().groupOf(slot);
+      int wanted = cluster.state.desiredSlots().groupOf(slot);
       moved += owners.set(slot, wanted) == wanted ? 0 : 1;
     }
     cluster.apply(

@@ -167,7 +167,7 @@ final class ModelCluster {
     SortedMap<String, MetaCopy.Entry> entries = new TreeMap<>();
     entries.put(StateKeys.SLOTS, TABLE);
     entries.put(StateKeys.LEVEL, entry(ClusterLevel.newBuilder().setLevel(level).build()));
-    entries.put(StateKeys.PLACEMENT, entry(settings.into(Placement.getDefaultInstance())));
+    entries.put(StateKeys.PLACEMENT, entry(settings.storeIn(Placement.getDefaultInstance())));
     nodes.forEach((id, node) -> entries.put(StateKeys.NODES + id, entry(node.spec.build())));
     groups.forEach((id, group) -> {
       GroupLayout.Builder layout = GroupLayout.newBuilder().setId(id).setName(group.spec.getName());
@@ -340,6 +340,6 @@ final class ModelCluster {
             step.group(),
             step.from(),
             step.to(),
-            step.waits() ? ": " + step.waitsFor() : "");
+            step.isWaiting() ? ": " + step.waitsFor() : "");
   }
 }

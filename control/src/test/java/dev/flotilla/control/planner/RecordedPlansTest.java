@@ -48,15 +48,15 @@ class RecordedPlansTest {
     int steps = 0;
     for (int round = 0; round < ROUNDS; round++) {
       disturb(cluster, random);
-      NodeChoice choice = new NodeChoice(cluster.state(), cluster.reports());
+      NodeSelector choice = new NodeSelector(cluster.state(), cluster.reports());
       List<Integer> voters = cluster.group(1).voters;
       Plan plan = cluster.plan();
       List<Object> decided =
           List.of(
               plan,
-              choice.next(voters, 0).map(NodeSpec::getId),
+              choice.selectNext(voters, 0).map(NodeSpec::getId),
               choice
-                  .instead(voters.getFirst(), voters.subList(1, voters.size()), 0)
+                  .selectReplacement(voters.getFirst(), voters.subList(1, voters.size()), 0)
                   .map(NodeSpec::getId));
       checksum.update(decided.toString().getBytes(UTF_8));
       steps += plan.steps().size();

@@ -24,11 +24,11 @@ final class RestartPermitTest {
   }
 
   private static Restart taken(RestartPermit operator, int node) {
-    return operator.take(node, false, MINUTE).restart().orElseThrow();
+    return operator.tryAcquire(node, false, MINUTE).restart().orElseThrow();
   }
 
   private static List<String> refusal(RestartPermit operator, int node) {
-    RestartPermit.Answer answer = operator.take(node, false, MINUTE);
+    RestartPermit.Answer answer = operator.tryAcquire(node, false, MINUTE);
     assertThat(answer.restart()).isEmpty();
     return answer.obstacles();
   }
@@ -104,7 +104,7 @@ final class RestartPermitTest {
 
     for (int round = 0; round < 30; round++) {
       assertThat(refusal(ahead, 3)).isNotEmpty();
-      scene.nowMillis += RestartPermit.RENEWAL.toMillis();
+      scene.nowMillis += RestartPermit.RENEWAL_INTERVAL.toMillis();
       assertThat(refusal(ahead, 3)).isNotEmpty();
       assertThat(ann.renew(restart, MINUTE)).isTrue();
     }

@@ -126,6 +126,6 @@ final class RestartRuleTest {
   }
 
   private Optional<String> whyNotBack(Restart restart) {
-    return new RestartRule(scene.view()).whyNotBack(restart);
+    return new RestartRule(scene.view()).incompleteReason(restart);
   }
 }

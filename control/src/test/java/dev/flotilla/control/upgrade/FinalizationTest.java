@@ -11,7 +11,7 @@ import dev.flotilla.control.cluster.NodeAnswer;
 import dev.flotilla.control.ring.Ring;
 import dev.flotilla.control.ring.RingGroup;
 import dev.flotilla.control.state.ClusterState;
-import dev.flotilla.control.state.Genesis;
+import dev.flotilla.control.state.InitialClusterState;
 import dev.flotilla.control.state.StateChange;
 import dev.flotilla.control.state.StateKeys;
 import dev.flotilla.control.state.StateStore;
@@ -167,7 +167,9 @@ final class FinalizationTest implements StateStore {
     Layout file = new Layout("c", LAYOUT.slots(), groups);
 
     ClusterState raised =
-        new Genesis(file, RING, Settings.getDefaultInstance(), List.of()).upgrade(state).result();
+        new InitialClusterState(file, RING, Settings.getDefaultInstance(), List.of())
+            .upgrade(state)
+            .result();
 
     assertThat(raised.groupNamed("jobs")).isPresent();
     assertThat(raised.members(102)).hasSize(3);
@@ -211,8 +213,8 @@ final class FinalizationTest implements StateStore {
     return CompletableFuture.completedFuture(OptionalLong.of(state.revision()));
   }
 
-  private static Genesis genesis(List<RingGroup> ring) {
-    return new Genesis(LAYOUT, ring, Settings.getDefaultInstance(), List.of());
+  private static InitialClusterState genesis(List<RingGroup> ring) {
+    return new InitialClusterState(LAYOUT, ring, Settings.getDefaultInstance(), List.of());
   }
 
   private static ClusterState level2() {

@@ -43,7 +43,10 @@ public final class CountQueries {
           .setMessage("there is no such database")
           .build();
     }
-    return result.setFrozen(state.transfers().frozen()).setCount(count(query, nowMillis)).build();
+    return result
+        .setFrozen(state.transfers().hasSlotsInHandover())
+        .setCount(count(query, nowMillis))
+        .build();
   }
 
   private KeyspaceCount.Builder count(CountKeyspace query, long nowMillis) {
@@ -64,9 +67,10 @@ public final class CountQueries {
       oldestLockMillis(query.getDatabase(), nowMillis).ifPresent(count::setOldestLockMillis);
     }
     for (int database = 0; database < Databases.COUNT; database++) {
-      DatabaseCount own = totals.toProto(database, nowMillis);
-      if (own.getKeys() != 0 && (!query.hasDatabase() || database == query.getDatabase())) {
-        count.addDatabases(own);
+      DatabaseCount databaseCount = totals.toProto(database, nowMillis);
+      if (databaseCount.getKeys() != 0
+          && (!query.hasDatabase() || database == query.getDatabase())) {
+        count.addDatabases(databaseCount);
       }
     }
     return count.setState(KeyspaceCount.State.STATE_COUNTED).setExpiredKeys(counters.expiredKeys());
@@ -77,23 +81,23 @@ public final class CountQueries {
    * of large transactions suspend the expiry of some keys, which the counter does not track.
    */
   private boolean canUseDueCounter() {
-    return !state.transfers().holdsAny()
-        && !state.deferred().canResume()
+    return !state.transfers().hasMovingSlots()
+        && !state.deferredExpiry().canResume()
         && records.intents().count() == 0;
   }
 
   /** Subtracts the expired keys that are still stored. Returns false if it cannot find them all. */
   private boolean subtractExpired(DatabaseTotals totals, long nowMillis) {
-    List<ExpiryIndex.Due> entries = records.expiry().due(nowMillis, MAX_DUE_RECORDS + 1);
+    List<ExpiryIndex.DueEntry> entries = records.expiry().due(nowMillis, MAX_DUE_RECORDS + 1);
     // Entries that expired during a move are missing from the index until they are reinserted.
-    if (entries.size() > MAX_DUE_RECORDS || state.deferred().canResume()) {
+    if (entries.size() > MAX_DUE_RECORDS || state.deferredExpiry().canResume()) {
       return false;
     }
-    for (ExpiryIndex.Due due : entries) {
+    for (ExpiryIndex.DueEntry due : entries) {
       byte[] key = due.recordKey();
       int database = DueKeyCounter.databaseOf(key);
       if (database != Databases.NONE
-          && !state.transfers().holds(KeyCodec.slotOf(key))
+          && !state.transfers().isMoving(KeyCodec.slotOf(key))
           && !records.intents().suspendsExpiry(KeyCodec.slotOf(key), KeyCodec.userKey(key))) {
         totals.add(-1, database, due.atMillis());
       }
@@ -109,15 +113,15 @@ public final class CountQueries {
    */
   private OptionalLong oldestLockMillis(int database, long nowMillis) {
     ByteString prefix = Databases.prefix(database);
-    LongStream ofIntents =
-        records.intents().writtenAtMillis(database, slot -> !state.transfers().holds(slot));
-    LongStream ofLocks =
-        records.locks().from(prefix).stream()
+    LongStream intentTimes =
+        records.intents().writtenAtMillis(database, slot -> !state.transfers().isMoving(slot));
+    LongStream lockTimes =
+        records.locks().locksFrom(prefix).stream()
             .takeWhile(lock -> lock.key().startsWith(prefix))
-            .filter(lock -> lock.writes() || lock.isDue(nowMillis))
-            .filter(lock -> !state.transfers().holds(lock.lock().getSlot()))
-            .mapToLong(lock -> lock.isDue(nowMillis) ? 0 : preparedAtMillis(lock));
-    return LongStream.concat(ofLocks, ofIntents).min();
+            .filter(lock -> lock.writes() || lock.isPastExpiry(nowMillis))
+            .filter(lock -> !state.transfers().isMoving(lock.lock().getSlot()))
+            .mapToLong(lock -> lock.isPastExpiry(nowMillis) ? 0 : preparedAtMillis(lock));
+    return LongStream.concat(lockTimes, intentTimes).min();
   }
 
   private long preparedAtMillis(KeyLock lock) {

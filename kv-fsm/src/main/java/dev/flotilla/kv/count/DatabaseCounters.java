@@ -88,7 +88,7 @@ public final class DatabaseCounters implements KeyListener {
   }
 
   @Override
-  public void replacing(byte[] key, @Nullable DataRecord before, @Nullable DataRecord after) {
+  public void beforeReplace(byte[] key, @Nullable DataRecord before, @Nullable DataRecord after) {
     int database = Databases.of(key);
     if (database == Databases.NONE) {
       return;
@@ -99,7 +99,7 @@ public final class DatabaseCounters implements KeyListener {
     // The expiry of a key in a moving slot is counted by the group that serves the slot.
     if (before != null
         && !before.isLive(state.clockMillis())
-        && !state.transfers().holds(KeyCodec.slotOf(key))) {
+        && !state.transfers().isMoving(KeyCodec.slotOf(key))) {
       expiredKeys++;
     }
   }
@@ -143,24 +143,24 @@ public final class DatabaseCounters implements KeyListener {
     // allowed during a scan.
     List<byte[]> keys = new ArrayList<>();
     scanIndex(keys::add);
-    List<String> wrong = new ArrayList<>();
+    List<String> mismatches = new ArrayList<>();
 
     for (SlotSetCounter counter : List.of(stored, outgoing, incoming)) {
       DatabaseTotals found = new DatabaseTotals();
       for (byte[] key : keys) {
         byte[] value = counter.covers(key) ? engine.get(key) : null;
         if (value != null && Databases.of(key) != Databases.NONE) {
-          found.add(1, Databases.of(key), DataRecord.parse(value).ownExpiryMillis());
+          found.add(1, Databases.of(key), DataRecord.parse(value).keyExpiryMillis());
         }
       }
       for (int database = 0; database < Databases.COUNT; database++) {
         DatabaseCount counted = counter.totals().toProto(database, 0);
         if (!counted.equals(found.toProto(database, 0))) {
-          wrong.add("counted {%s}, found {%s}".formatted(counted, found.toProto(database, 0)));
+          mismatches.add("counted {%s}, found {%s}".formatted(counted, found.toProto(database, 0)));
         }
       }
     }
-    return wrong;
+    return mismatches;
   }
 
   /**
@@ -174,7 +174,7 @@ public final class DatabaseCounters implements KeyListener {
         KeyCodec.ordered(Databases.END),
         (key, _) -> {
           found[0] = true;
-          return visitor.test(KeyCodec.data(KeyCodec.orderedKey(key)));
+          return visitor.test(KeyCodec.data(KeyCodec.userKeyOfOrdered(key)));
         });
     return found[0];
   }

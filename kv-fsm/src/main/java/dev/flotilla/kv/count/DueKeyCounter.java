@@ -37,7 +37,7 @@ public final class DueKeyCounter implements ExpiryIndex.Listener {
   }
 
   @Override
-  public void changing(byte[] indexKey, boolean present) {
+  public void beforeChange(byte[] indexKey, boolean present) {
     // The entry of a locked key may be added or removed twice.
     if (isCounted(indexKey) && (state.get(indexKey) != null) != present) {
       count(present ? 1 : -1, indexKey);
@@ -77,13 +77,13 @@ public final class DueKeyCounter implements ExpiryIndex.Listener {
   /** Counts a limited number of entries, and returns the key at which it has stopped. */
   private byte[] scan(int sign, byte[] from, byte[] to) {
     byte[][] reached = {to};
-    int[] left = {ENTRIES_PER_QUERY};
+    int[] remaining = {ENTRIES_PER_QUERY};
     if (Arrays.compareUnsigned(from, to) < 0) {
       state.scanArea(
           from,
           to,
           (key, _) -> {
-            if (left[0]-- == 0) {
+            if (remaining[0]-- == 0) {
               reached[0] = key;
               return false;
             }

@@ -62,10 +62,10 @@ final class SlotSetCounter {
       return;
     }
     if (before != null) {
-      totals.add(-1, database, before.ownExpiryMillis());
+      totals.add(-1, database, before.keyExpiryMillis());
     }
     if (after != null) {
-      totals.add(1, database, after.ownExpiryMillis());
+      totals.add(1, database, after.keyExpiryMillis());
     }
   }
 
@@ -101,7 +101,7 @@ final class SlotSetCounter {
     budget -= 1 + value.length / BYTES_PER_UNIT;
     int database = Databases.of(key);
     if (database != Databases.NONE) {
-      totals.add(1, database, DataRecord.parse(value).ownExpiryMillis());
+      totals.add(1, database, DataRecord.parse(value).keyExpiryMillis());
     }
     return true;
   }

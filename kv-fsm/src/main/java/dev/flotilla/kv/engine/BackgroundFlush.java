@@ -21,7 +21,7 @@ final class BackgroundFlush implements Runnable {
   private final KvEngine engine;
   private final KvWrites writes;
   private final long freedBytes;
-  private final @Nullable Runnable durable;
+  private final @Nullable Runnable flushCallback;
   private final AtomicBoolean started = new AtomicBoolean();
   private final CompletableFuture<Void> completion = new CompletableFuture<>();
 
@@ -29,14 +29,15 @@ final class BackgroundFlush implements Runnable {
    * Creates the task.
    *
    * @param freedBytes the size of the data that the writes make obsolete; see {@link
-   *     KvEngine#freed}
-   * @param durable the callback to run after the flush, or null to skip the flush
+   *     KvEngine#recordFreedBytes}
+   * @param flushCallback the callback to run after the flush, or null to skip the flush
    */
-  BackgroundFlush(KvEngine engine, KvWrites writes, long freedBytes, @Nullable Runnable durable) {
+  BackgroundFlush(
+      KvEngine engine, KvWrites writes, long freedBytes, @Nullable Runnable flushCallback) {
     this.freedBytes = freedBytes;
     this.engine = engine;
     this.writes = writes;
-    this.durable = durable;
+    this.flushCallback = flushCallback;
   }
 
   /**
@@ -50,9 +51,9 @@ final class BackgroundFlush implements Runnable {
     }
     try {
       engine.write(writes);
-      engine.freed(freedBytes);
-      if (durable != null) {
-        flush(durable);
+      engine.recordFreedBytes(freedBytes);
+      if (flushCallback != null) {
+        flush(flushCallback);
       }
       completion.complete(null);
     } catch (Throwable e) {
@@ -96,7 +97,7 @@ final class BackgroundFlush implements Runnable {
   }
 
   /** Cancels the write, or waits for it to finish if it has already started. */
-  void abandon() {
+  void cancelOrAwait() {
     if (!started.compareAndSet(false, true)) {
       completion.handle((done, failure) -> done).join();
     }
@@ -114,6 +115,6 @@ final class BackgroundFlush implements Runnable {
 
   /** Returns a new task that retries this write. */
   BackgroundFlush retry() {
-    return new BackgroundFlush(engine, writes, freedBytes, durable);
+    return new BackgroundFlush(engine, writes, freedBytes, flushCallback);
   }
 }

@@ -12,16 +12,16 @@ import java.util.Arrays;
  * value, unused capacity. A record is dirty if it must be written back to the storage engine.
  */
 final class CacheRecord {
-  static final int HEAD_BYTES = 24;
+  static final int HEADER_BYTES = 24;
   static final int ALIGNMENT = 8;
 
-  private static final int CAPACITY = 4;
-  private static final int KEY_LENGTH = 8;
-  private static final int VALUE_LENGTH = 12;
-  private static final int PREVIOUS = 16;
+  private static final int CAPACITY_OFFSET = 4;
+  private static final int KEY_LENGTH_OFFSET = 8;
+  private static final int VALUE_LENGTH_OFFSET = 12;
+  private static final int PREVIOUS_OFFSET = 16;
 
-  private static final int WRITTEN = 1;
-  private static final int UNWRITTEN = 2;
+  private static final int CLEAN = 1;
+  private static final int DIRTY = 2;
 
   /** Marks the end of the used part: the next record is at the buffer's beginning. */
   private static final int END = 3;
@@ -37,7 +37,7 @@ final class CacheRecord {
 
   /** Returns the size in the buffer of a record with the given key length and value capacity. */
   static int size(int keyLength, int capacity) {
-    return (HEAD_BYTES + keyLength + capacity + ALIGNMENT - 1) & -ALIGNMENT;
+    return (HEADER_BYTES + keyLength + capacity + ALIGNMENT - 1) & -ALIGNMENT;
   }
 
   private static int lengthOf(byte[] value) {
@@ -50,21 +50,22 @@ final class CacheRecord {
       byte[] key,
       byte[] value,
       int capacity,
-      boolean isUnwritten,
+      boolean isDirty,
       long previous) {
-    INT.set(buffer, offset, isUnwritten ? UNWRITTEN : WRITTEN);
-    INT.set(buffer, offset + CAPACITY, size(key.length, capacity) - HEAD_BYTES - key.length);
-    INT.set(buffer, offset + KEY_LENGTH, key.length);
-    INT.set(buffer, offset + VALUE_LENGTH, lengthOf(value));
-    LONG.set(buffer, offset + PREVIOUS, previous);
-    System.arraycopy(key, 0, buffer, offset + HEAD_BYTES, key.length);
-    System.arraycopy(value, 0, buffer, offset + HEAD_BYTES + key.length, value.length);
+    INT.set(buffer, offset, isDirty ? DIRTY : CLEAN);
+    INT.set(
+        buffer, offset + CAPACITY_OFFSET, size(key.length, capacity) - HEADER_BYTES - key.length);
+    INT.set(buffer, offset + KEY_LENGTH_OFFSET, key.length);
+    INT.set(buffer, offset + VALUE_LENGTH_OFFSET, lengthOf(value));
+    LONG.set(buffer, offset + PREVIOUS_OFFSET, previous);
+    System.arraycopy(key, 0, buffer, offset + HEADER_BYTES, key.length);
+    System.arraycopy(value, 0, buffer, offset + HEADER_BYTES + key.length, value.length);
   }
 
   /** Overwrites the value, which must fit, and marks the record as dirty. */
   static void replace(byte[] buffer, int offset, byte[] value) {
-    INT.set(buffer, offset, UNWRITTEN);
-    INT.set(buffer, offset + VALUE_LENGTH, lengthOf(value));
+    INT.set(buffer, offset, DIRTY);
+    INT.set(buffer, offset + VALUE_LENGTH_OFFSET, lengthOf(value));
     System.arraycopy(value, 0, buffer, valueOffset(buffer, offset), value.length);
   }
 
@@ -79,39 +80,39 @@ final class CacheRecord {
     return (int) INT.get(buffer, offset) == END;
   }
 
-  static boolean isUnwritten(byte[] buffer, int offset) {
-    return (int) INT.get(buffer, offset) == UNWRITTEN;
+  static boolean isDirty(byte[] buffer, int offset) {
+    return (int) INT.get(buffer, offset) == DIRTY;
   }
 
   static int capacity(byte[] buffer, int offset) {
-    return (int) INT.get(buffer, offset + CAPACITY);
+    return (int) INT.get(buffer, offset + CAPACITY_OFFSET);
   }
 
   static int size(byte[] buffer, int offset) {
-    return HEAD_BYTES + keyLength(buffer, offset) + capacity(buffer, offset);
+    return HEADER_BYTES + keyLength(buffer, offset) + capacity(buffer, offset);
   }
 
   static int keyLength(byte[] buffer, int offset) {
-    return (int) INT.get(buffer, offset + KEY_LENGTH);
+    return (int) INT.get(buffer, offset + KEY_LENGTH_OFFSET);
   }
 
   static long previous(byte[] buffer, int offset) {
-    return (long) LONG.get(buffer, offset + PREVIOUS);
+    return (long) LONG.get(buffer, offset + PREVIOUS_OFFSET);
   }
 
-  static boolean isOf(byte[] buffer, int offset, byte[] key) {
-    int from = offset + HEAD_BYTES;
+  static boolean hasKey(byte[] buffer, int offset, byte[] key) {
+    int from = offset + HEADER_BYTES;
     return keyLength(buffer, offset) == key.length
         && Arrays.mismatch(buffer, from, from + key.length, key, 0, key.length) < 0;
   }
 
   static byte[] key(byte[] buffer, int offset) {
-    int from = offset + HEAD_BYTES;
+    int from = offset + HEADER_BYTES;
     return Arrays.copyOfRange(buffer, from, from + keyLength(buffer, offset));
   }
 
   static byte[] value(byte[] buffer, int offset) {
-    int length = (int) INT.get(buffer, offset + VALUE_LENGTH);
+    int length = (int) INT.get(buffer, offset + VALUE_LENGTH_OFFSET);
     if (length == ABSENT_LENGTH) {
       return KvEngine.ABSENT;
     }
@@ -121,8 +122,8 @@ final class CacheRecord {
 
   /** Compares the keys of two records as unsigned bytes. */
   static int compareKeys(byte[] buffer, int offset, int otherOffset) {
-    int from = offset + HEAD_BYTES;
-    int otherFrom = otherOffset + HEAD_BYTES;
+    int from = offset + HEADER_BYTES;
+    int otherFrom = otherOffset + HEADER_BYTES;
     return Arrays.compareUnsigned(
         buffer,
         from,
@@ -138,7 +139,7 @@ final class CacheRecord {
   }
 
   static int prefix(byte[] buffer, int offset) {
-    return prefix(buffer, offset + HEAD_BYTES, keyLength(buffer, offset));
+    return prefix(buffer, offset + HEADER_BYTES, keyLength(buffer, offset));
   }
 
   private static int prefix(byte[] bytes, int from, int length) {
@@ -148,6 +149,6 @@ final class CacheRecord {
   }
 
   private static int valueOffset(byte[] buffer, int offset) {
-    return offset + HEAD_BYTES + keyLength(buffer, offset);
+    return offset + HEADER_BYTES + keyLength(buffer, offset);
   }
 }

@@ -12,13 +12,13 @@ import java.util.function.BiConsumer;
  */
 final class DirtySegment implements KvWrites {
   /** Length of the key prefix that is compared as a number. */
-  private static final int SORTED_BYTES = 5;
+  private static final int SORT_PREFIX_BYTES = 5;
 
-  private static final int ORDINAL_BITS = 64 - 8 * SORTED_BYTES;
+  private static final int ORDINAL_BITS = 64 - 8 * SORT_PREFIX_BYTES;
   private static final int ORDINAL_MASK = (1 << ORDINAL_BITS) - 1;
 
   /** Up to this length, runs of keys with the same prefix use insertion sort. */
-  private static final int SHORT_RUN = 24;
+  private static final int INSERTION_SORT_THRESHOLD = 24;
 
   private final byte[] buffer;
   private final long from;
@@ -80,7 +80,7 @@ final class DirtySegment implements KvWrites {
         position += buffer.length - offset;
         continue;
       }
-      if (CacheRecord.isUnwritten(buffer, offset)) {
+      if (CacheRecord.isDirty(buffer, offset)) {
         offsets[found++] = offset;
       }
       position += CacheRecord.size(buffer, offset);
@@ -92,10 +92,10 @@ final class DirtySegment implements KvWrites {
   }
 
   private long firstBytes(int offset) {
-    int at = offset + CacheRecord.HEAD_BYTES;
-    int length = Math.min(SORTED_BYTES, CacheRecord.keyLength(buffer, offset));
+    int at = offset + CacheRecord.HEADER_BYTES;
+    int length = Math.min(SORT_PREFIX_BYTES, CacheRecord.keyLength(buffer, offset));
     long bytes = 0;
-    for (int i = 0; i < SORTED_BYTES; i++) {
+    for (int i = 0; i < SORT_PREFIX_BYTES; i++) {
       bytes = bytes << 8 | (i < length ? buffer[at + i] & 0xFF : 0);
     }
     return bytes;
@@ -103,7 +103,7 @@ final class DirtySegment implements KvWrites {
 
   /** Sorts by the whole key, then by age, oldest first. */
   private void sortRun(long[] order, int begin, int end, int[] offsets) {
-    if (end - begin > SHORT_RUN) {
+    if (end - begin > INSERTION_SORT_THRESHOLD) {
       Long[] run = new Long[end - begin];
       Arrays.setAll(run, i -> order[begin + i]);
       Arrays.sort(run, (left, right) -> compare(left, right, offsets));

@@ -78,7 +78,7 @@ public final class InMemoryEngine implements KvEngine {
       return;
     }
     if (unflushedBytes >= memtableBytes) {
-      makeRoom();
+      flushBeforeWrite();
     }
     flushed = false;
     writes.replay((key, value) -> {
@@ -91,7 +91,7 @@ public final class InMemoryEngine implements KvEngine {
     });
   }
 
-  private void makeRoom() {
+  private void flushBeforeWrite() {
     try {
       flush();
     } catch (EngineException e) {

@@ -45,7 +45,7 @@ public interface KvEngine extends AutoCloseable {
    * Reads several keys in one best-effort call. A key that is not passed to {@code found} may still
    * exist, because the engine may stop at a size limit, and only {@link #get} reports corruption.
    */
-  default void getSome(List<byte[]> keys, BiConsumer<byte[], byte[]> found) {
+  default void tryMultiGet(List<byte[]> keys, BiConsumer<byte[], byte[]> found) {
     for (byte[] key : keys) {
       byte[] value = get(key);
       if (value != null) {
@@ -59,7 +59,7 @@ public interface KvEngine extends AutoCloseable {
    *
    * @param keys supplies the keys, and is called only if prefetching is likely to help
    */
-  default void willRead(Supplier<List<byte[]>> keys) {}
+  default void prefetch(Supplier<List<byte[]>> keys) {}
 
   /**
    * Visits the entries in {@code [from, to)} until the visitor returns false. The visitor must not
@@ -88,7 +88,7 @@ public interface KvEngine extends AutoCloseable {
   /**
    * Returns the number of tombstones that scans have skipped so far. May be called from a visitor.
    */
-  default long skippedMarkers() {
+  default long skippedTombstones() {
     return 0;
   }
 
@@ -96,14 +96,14 @@ public interface KvEngine extends AutoCloseable {
    * Reports that earlier writes have freed about this many bytes by deleting or shrinking records.
    * A tombstone alone does not show how much space a compaction would reclaim.
    */
-  default void freed(long bytes) {}
+  default void recordFreedBytes(long bytes) {}
 
   /** Starts to reclaim the disk space of all deleted and overwritten records. */
   default void reclaimSpace() {}
 
   /** Returns the engine's statistics. May be called from any thread. */
   default Usage usage() {
-    return new Usage(0, false, 0, Traffic.NONE);
+    return new Usage(0, false, 0, WriteStats.NONE);
   }
 
   /**
@@ -113,7 +113,7 @@ public interface KvEngine extends AutoCloseable {
    * @param reclaiming whether the work of {@link #reclaimSpace} is unfinished
    * @param readSteps the number of records and tombstones that reads have visited since startup
    */
-  record Usage(long diskBytes, boolean reclaiming, long readSteps, Traffic traffic) {}
+  record Usage(long diskBytes, boolean reclaiming, long readSteps, WriteStats writeStats) {}
 
   /**
    * The write statistics since the store was opened or a checkpoint was installed.
@@ -123,8 +123,8 @@ public interface KvEngine extends AutoCloseable {
    *     ratio to {@code receivedBytes} is the write amplification
    * @param stalls the number of writes that had to wait for a flush or a compaction
    */
-  record Traffic(long receivedBytes, long writtenBytes, long stalls) {
-    static final Traffic NONE = new Traffic(0, 0, 0);
+  record WriteStats(long receivedBytes, long writtenBytes, long stalls) {
+    static final WriteStats NONE = new WriteStats(0, 0, 0);
   }
 
   /** Applies all operations atomically. */
@@ -136,12 +136,12 @@ public interface KvEngine extends AutoCloseable {
   /**
    * Makes all previous writes durable, without blocking if possible.
    *
-   * @param durable called on an arbitrary thread once the writes are durable, and not called if the
-   *     disk is full
+   * @param onDurable called on an arbitrary thread once the writes are durable, and not called if
+   *     the disk is full
    */
-  default void flushAsync(Runnable durable) {
+  default void flushAsync(Runnable onDurable) {
     flush();
-    durable.run();
+    onDurable.run();
   }
 
   /**

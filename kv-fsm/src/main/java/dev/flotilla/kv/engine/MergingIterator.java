@@ -14,13 +14,13 @@ import org.jspecify.annotations.Nullable;
 public final class MergingIterator {
   private final Iterator<Map.Entry<byte[], byte[]>> upper;
   private final KvEngine.Visitor visitor;
-  private final Runnable onMarker;
+  private final Runnable onTombstone;
   private Map.@Nullable Entry<byte[], byte[]> next;
   private boolean continueScan = true;
 
   private MergingIterator(
-      Iterator<Map.Entry<byte[], byte[]>> upper, KvEngine.Visitor visitor, Runnable onMarker) {
-    this.onMarker = onMarker;
+      Iterator<Map.Entry<byte[], byte[]>> upper, KvEngine.Visitor visitor, Runnable onTombstone) {
+    this.onTombstone = onTombstone;
     this.upper = upper;
     this.visitor = visitor;
     advance();
@@ -40,16 +40,16 @@ public final class MergingIterator {
   }
 
   /**
-   * Visits the merged entries, and calls {@code onMarker} for each tombstone in the upper layer.
+   * Visits the merged entries, and calls {@code onTombstone} for each tombstone in the upper layer.
    */
   static void scan(
       Iterator<Map.Entry<byte[], byte[]>> upper,
       Consumer<KvEngine.Visitor> lower,
       KvEngine.Visitor visitor,
-      Runnable onMarker) {
-    MergingIterator merge = new MergingIterator(upper, visitor, onMarker);
+      Runnable onTombstone) {
+    MergingIterator merge = new MergingIterator(upper, visitor, onTombstone);
     lower.accept(merge::visitLower);
-    merge.rest();
+    merge.drainUpper();
   }
 
   /**
@@ -79,7 +79,7 @@ public final class MergingIterator {
     return continueScan;
   }
 
-  private void rest() {
+  private void drainUpper() {
     while (continueScan && next != null) {
       visitUpper(next);
     }
@@ -87,7 +87,7 @@ public final class MergingIterator {
 
   private void visitUpper(Map.Entry<byte[], byte[]> entry) {
     if (KvEngine.isAbsent(entry.getValue())) {
-      onMarker.run();
+      onTombstone.run();
     } else {
       continueScan = visitor.visit(entry.getKey(), entry.getValue());
     }

@@ -34,16 +34,16 @@ final class ReadAhead {
    *
    * @param isMiss tests whether a key is not cached, so that the engine has its newest record
    */
-  void announce(Supplier<List<byte[]>> keys, Predicate<byte[]> isMiss) {
-    List<byte[]> announced = misses < MIN_KEYS ? List.of() : keys.get();
-    if (announced.isEmpty()) {
+  void prefetch(Supplier<List<byte[]>> keys, Predicate<byte[]> isMiss) {
+    List<byte[]> candidates = misses < MIN_KEYS ? List.of() : keys.get();
+    if (candidates.isEmpty()) {
       return;
     }
     misses = 0;
-    List<byte[]> wanted = announced.stream().filter(isMiss).toList();
+    List<byte[]> wanted = candidates.stream().filter(isMiss).toList();
     if (wanted.size() >= MIN_KEYS) {
       fetched = LinkedHashMap.newLinkedHashMap(wanted.size());
-      engine.getSome(wanted, (key, value) -> fetched.put(ByteBuffer.wrap(key), value));
+      engine.tryMultiGet(wanted, (key, value) -> fetched.put(ByteBuffer.wrap(key), value));
     }
   }
 

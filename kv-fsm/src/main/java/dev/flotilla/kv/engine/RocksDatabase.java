@@ -47,7 +47,7 @@ final class RocksDatabase implements AutoCloseable {
    * compact simultaneously. The values are pairwise coprime. They are about three times the
    * default, because a compaction rewrites the next level however little data it adds.
    */
-  private static final List<Integer> LEVEL_0_COMPACTION = List.of(13, 11, 16, 9, 17);
+  private static final List<Integer> LEVEL_0_COMPACTION_TRIGGERS = List.of(13, 11, 16, 9, 17);
 
   /** Number of level-0 files at which writes stop until a compaction ends. */
   private static final int LEVEL_0_STOP = 48;
@@ -82,20 +82,21 @@ final class RocksDatabase implements AutoCloseable {
   final FlushOptions flushOptions;
   final RocksDbReclaimer reclaimer;
 
-  private RocksDatabase(Path folder, boolean create, RocksDbResources resources, int turn)
+  private RocksDatabase(
+      Path directory, boolean create, RocksDbResources resources, int staggerIndex)
       throws RocksDBException {
     boolean opened = false;
     try {
       Options options =
-          options(resources, turn).setCreateIfMissing(create).setErrorIfExists(create);
-      db = opened(RocksDB.open(options, folder.toString()));
-      readOptions = opened(new ReadOptions());
-      multiGetOptions = opened(new ReadOptions()).setValueSizeSoftLimit(MULTI_GET_BYTES);
+          options(resources, staggerIndex).setCreateIfMissing(create).setErrorIfExists(create);
+      db = register(RocksDB.open(options, directory.toString()));
+      readOptions = register(new ReadOptions());
+      multiGetOptions = register(new ReadOptions()).setValueSizeSoftLimit(MULTI_GET_BYTES);
       // Writes must not block inside RocksDB: after a flush failed because the disk is full, a
       // blocked write would wait forever and prevent the next flush.
-      writeOptions = opened(new WriteOptions()).setDisableWAL(true).setNoSlowdown(true);
-      flushOptions = opened(new FlushOptions()).setWaitForFlush(true).setAllowWriteStall(true);
-      reclaimer = opened(new RocksDbReclaimer(db, folder));
+      writeOptions = register(new WriteOptions()).setDisableWAL(true).setNoSlowdown(true);
+      flushOptions = register(new FlushOptions()).setWaitForFlush(true).setAllowWriteStall(true);
+      reclaimer = register(new RocksDbReclaimer(db, directory));
       resources.reclaimers().add(reclaimer);
       handles.push(() -> resources.reclaimers().remove(reclaimer));
       opened = true;
@@ -106,23 +107,23 @@ final class RocksDatabase implements AutoCloseable {
     }
   }
 
-  static RocksDatabase create(Path folder, RocksDbResources resources, int turn)
+  static RocksDatabase create(Path directory, RocksDbResources resources, int staggerIndex)
       throws RocksDBException {
-    return new RocksDatabase(folder, true, resources, turn);
+    return new RocksDatabase(directory, true, resources, staggerIndex);
   }
 
   /**
    * Opens an existing database only. An empty database in place of a lost one would drop
    * acknowledged writes.
    */
-  static RocksDatabase openExisting(Path folder, RocksDbResources resources, int turn)
+  static RocksDatabase openExisting(Path directory, RocksDbResources resources, int staggerIndex)
       throws RocksDBException {
-    return new RocksDatabase(folder, false, resources, turn);
+    return new RocksDatabase(directory, false, resources, staggerIndex);
   }
 
-  void checkpoint(Path folder) throws RocksDBException {
+  void checkpoint(Path directory) throws RocksDBException {
     try (Checkpoint checkpoint = Checkpoint.create(db)) {
-      checkpoint.createCheckpoint(folder.toString());
+      checkpoint.createCheckpoint(directory.toString());
     }
   }
 
@@ -143,10 +144,10 @@ final class RocksDatabase implements AutoCloseable {
    * Filters are not partitioned, because a read checks the filters of all level-0 files, and
    * partitions make that three times slower.
    */
-  private BlockBasedTableConfig tables(RocksDbResources resources) {
+  private BlockBasedTableConfig tableConfig(RocksDbResources resources) {
     return new BlockBasedTableConfig()
         .setBlockCache(resources.cache())
-        .setFilterPolicy(opened(new BloomFilter(BLOOM_BITS_PER_KEY, false)))
+        .setFilterPolicy(register(new BloomFilter(BLOOM_BITS_PER_KEY, false)))
         // A record that does not fit starts a new block. Otherwise, reading the small records
         // before a large value, such as its slot's client sessions, would also read that value.
         .setBlockSizeDeviation(99)
@@ -156,12 +157,12 @@ final class RocksDatabase implements AutoCloseable {
         .setCacheIndexAndFilterBlocks(true)
         .setCacheIndexAndFilterBlocksWithHighPriority(true)
         .setPinTopLevelIndexAndFilter(true)
-        .setPinL0FilterAndIndexBlocksInCache(resources.hasRoomToPin());
+        .setPinL0FilterAndIndexBlocksInCache(resources.canPinLevel0());
   }
 
-  private Options options(RocksDbResources resources, int turn) {
+  private Options options(RocksDbResources resources, int staggerIndex) {
     long memtableBytes = resources.options().memtableBytesPerEngine();
-    return opened(new Options())
+    return register(new Options())
         .setEnv(resources.env())
         .setWriteBufferManager(resources.writeBufferManager())
         .setWriteBufferSize(memtableBytes)
@@ -172,9 +173,10 @@ final class RocksDatabase implements AutoCloseable {
         .setMemtablePrefixBloomSizeRatio(
             Math.min(0.05, (double) MEMTABLE_BLOOM_BYTES / memtableBytes))
         .setNumLevels(LEVELS)
-        .setTableFormatConfig(tables(resources))
+        .setTableFormatConfig(tableConfig(resources))
         .setCompressionPerLevel(compression())
-        .setLevel0FileNumCompactionTrigger(LEVEL_0_COMPACTION.get(turn % LEVEL_0_COMPACTION.size()))
+        .setLevel0FileNumCompactionTrigger(
+            LEVEL_0_COMPACTION_TRIGGERS.get(staggerIndex % LEVEL_0_COMPACTION_TRIGGERS.size()))
         .setTargetFileSizeBase(TABLE_BYTES)
         .setTargetFileSizeMultiplier(2)
         .setMaxBytesForLevelBase(BASE_LEVEL_BYTES)
@@ -216,7 +218,7 @@ final class RocksDatabase implements AutoCloseable {
     return levels;
   }
 
-  private <T extends AutoCloseable> T opened(T handle) {
+  private <T extends AutoCloseable> T register(T handle) {
     handles.push(handle);
     return handle;
   }

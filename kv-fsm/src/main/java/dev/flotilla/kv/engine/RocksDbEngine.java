@@ -36,13 +36,13 @@ public final class RocksDbEngine implements KvEngine {
   private static final Logger LOG = LoggerFactory.getLogger(RocksDbEngine.class);
 
   /** Immutable files, which checkpoints and databases share by hard links. */
-  private static final Pattern TABLE = Pattern.compile("[0-9]+\\.(sst|blob)");
+  private static final Pattern TABLE_FILE = Pattern.compile("[0-9]+\\.(sst|blob)");
 
   /**
    * The other files of a database. The Raft snapshot store's MANIFEST file has no number, and
    * deliberately does not match.
    */
-  private static final Pattern OTHER =
+  private static final Pattern OTHER_FILE =
       Pattern.compile("CURRENT|IDENTITY|MANIFEST-[0-9]+|OPTIONS-[0-9]+|[0-9]+\\.log");
 
   /** Pause between two attempts of a write that waits for a flush or compaction. */
@@ -51,10 +51,10 @@ public final class RocksDbEngine implements KvEngine {
   private final Path root;
   private final String directory;
   private final RocksDbResources resources;
-  private final EngineFolders folders;
-  private final int turn;
+  private final EngineDirectory generations;
+  private final int staggerIndex;
   private volatile RocksDatabase database;
-  private long skippedMarkers;
+  private long skippedTombstones;
   private boolean closed;
 
   /** The number of completed writes. */
@@ -65,7 +65,7 @@ public final class RocksDbEngine implements KvEngine {
   /** The iterator shared by the scans of the current {@link #scanSeries} call, or null. */
   private @Nullable RocksDbSharedIterator shared;
 
-  private long writesBeforeShared;
+  private long writeCountAtIteratorOpen;
 
   /** Opens a store that has no other replicas. */
   public RocksDbEngine(Path root, String directory, RocksDbResources resources) {
@@ -77,23 +77,23 @@ public final class RocksDbEngine implements KvEngine {
    *
    * @param root the node's data directory
    * @param directory the store's directory, relative to {@code root}
-   * @param turn a number from 0 to 4. Replicas of a group with different numbers compact at
+   * @param staggerIndex a number from 0 to 4. Replicas of a group with different numbers compact at
    *     different times
    */
-  public RocksDbEngine(Path root, String directory, RocksDbResources resources, int turn) {
-    this.turn = turn;
+  public RocksDbEngine(Path root, String directory, RocksDbResources resources, int staggerIndex) {
+    this.staggerIndex = staggerIndex;
     this.root = root;
     this.directory = directory;
     this.resources = resources;
     try {
-      folders = new EngineFolders(root.resolve(directory));
-      Path active = folders.active();
-      folders.clean(active);
+      generations = new EngineDirectory(root.resolve(directory));
+      Path active = generations.active();
+      generations.clean(active);
       if (active != null) {
-        database = RocksDatabase.openExisting(active, resources, turn);
+        database = RocksDatabase.openExisting(active, resources, staggerIndex);
       } else {
-        Path first = folders.first();
-        database = RocksDatabase.create(first, resources, turn);
+        Path first = generations.beginFirstGeneration();
+        database = RocksDatabase.create(first, resources, staggerIndex);
         activate(first);
       }
     } catch (IOException | RocksDBException e) {
@@ -112,7 +112,7 @@ public final class RocksDbEngine implements KvEngine {
   }
 
   @Override
-  public void getSome(List<byte[]> keys, BiConsumer<byte[], byte[]> found) {
+  public void tryMultiGet(List<byte[]> keys, BiConsumer<byte[], byte[]> found) {
     checkOpen();
     try {
       // A null value means that the key is absent, was not read, or is corrupt.
@@ -134,16 +134,16 @@ public final class RocksDbEngine implements KvEngine {
       return;
     }
     try {
-      byte[] rest = inSeries && to != null ? sharedIterator().scan(from, to, visitor) : from;
-      if (rest != null) {
-        scanAlone(rest, to, visitor);
+      byte[] resumeKey = inSeries && to != null ? sharedIterator().scan(from, to, visitor) : from;
+      if (resumeKey != null) {
+        scanWithNewIterator(resumeKey, to, visitor);
       }
     } catch (RocksDBException e) {
       throw failed("cannot scan", e);
     }
   }
 
-  private void scanAlone(byte[] from, byte @Nullable [] to, Visitor visitor)
+  private void scanWithNewIterator(byte[] from, byte @Nullable [] to, Visitor visitor)
       throws RocksDBException {
     // RocksDB's performance counters are enabled per thread.
     database.db.setPerfLevel(PerfLevel.ENABLE_COUNT);
@@ -152,10 +152,10 @@ public final class RocksDbEngine implements KvEngine {
         ReadOptions options =
             bound == null ? new ReadOptions() : new ReadOptions().setIterateUpperBound(bound);
         RocksIterator iterator = database.db.newIterator(options)) {
-      long offset = skippedMarkers - counters.getInternalDeleteSkippedCount();
+      long offset = skippedTombstones - counters.getInternalDeleteSkippedCount();
       iterator.seek(from);
       while (true) {
-        skippedMarkers = offset + counters.getInternalDeleteSkippedCount();
+        skippedTombstones = offset + counters.getInternalDeleteSkippedCount();
         if (!iterator.isValid() || !visitor.visit(iterator.key(), iterator.value())) {
           break;
         }
@@ -182,10 +182,10 @@ public final class RocksDbEngine implements KvEngine {
    */
   private RocksDbSharedIterator sharedIterator() {
     long writes = writeCount.get();
-    if (shared == null || writes != writesBeforeShared) {
+    if (shared == null || writes != writeCountAtIteratorOpen) {
       closeSharedIterator();
       shared = new RocksDbSharedIterator(database.db);
-      writesBeforeShared = writes;
+      writeCountAtIteratorOpen = writes;
     }
     return shared;
   }
@@ -198,13 +198,13 @@ public final class RocksDbEngine implements KvEngine {
   }
 
   @Override
-  public long skippedMarkers() {
-    return skippedMarkers;
+  public long skippedTombstones() {
+    return skippedTombstones;
   }
 
   @Override
-  public void freed(long bytes) {
-    database.reclaimer.freed(bytes);
+  public void recordFreedBytes(long bytes) {
+    database.reclaimer.recordFreedBytes(bytes);
   }
 
   @Override
@@ -215,7 +215,7 @@ public final class RocksDbEngine implements KvEngine {
   @Override
   public Usage usage() {
     RocksDbReclaimer reclaimer = database.reclaimer;
-    return new Usage(reclaimer.diskBytes(), reclaimer.isRequested(), 0, reclaimer.traffic());
+    return new Usage(reclaimer.diskBytes(), reclaimer.isRequested(), 0, reclaimer.writeStats());
   }
 
   @Override
@@ -229,7 +229,7 @@ public final class RocksDbEngine implements KvEngine {
       writes.replay((key, value) -> add(target, key, value));
       writeWhenPossible(target);
       writeCount.incrementAndGet();
-      database.reclaimer.received(target.getDataSize(), writes.newBytes());
+      database.reclaimer.recordWrite(target.getDataSize(), writes.newBytes());
     } catch (RocksDBException e) {
       if (isOutOfSpace(e)) {
         throw new NoSpaceException("no room to write (store " + directory + ")", e);
@@ -254,7 +254,7 @@ public final class RocksDbEngine implements KvEngine {
         }
       }
       if (first) {
-        database.reclaimer.stalled();
+        database.reclaimer.recordStall();
       }
       LockSupport.parkNanos(STALL_NANOS);
     }
@@ -285,14 +285,14 @@ public final class RocksDbEngine implements KvEngine {
     flush();
     try {
       // RocksDB requires a directory that does not exist yet, but the caller's already exists.
-      Path scratch = folders.scratch();
+      Path scratch = generations.scratch();
       database.checkpoint(scratch);
       Path into = root.resolve(target);
-      for (Path file : EngineFolders.list(scratch)) {
-        EngineFolders.fsync(file);
+      for (Path file : EngineDirectory.list(scratch)) {
+        EngineDirectory.fsync(file);
         Files.move(file, into.resolve(file.getFileName()), StandardCopyOption.ATOMIC_MOVE);
       }
-      EngineFolders.fsyncDirectory(into);
+      EngineDirectory.fsyncDirectory(into);
       FileTree.delete(scratch);
     } catch (IOException | RocksDBException e) {
       throw failed("cannot write a checkpoint into " + target, e);
@@ -305,18 +305,18 @@ public final class RocksDbEngine implements KvEngine {
     RocksDatabase installed = null;
     boolean switching = false;
     try {
-      folders.clean(folders.active()); // leftovers of an earlier attempt
-      Path next = folders.next();
+      generations.clean(generations.active()); // leftovers of an earlier attempt
+      Path next = generations.nextGeneration();
       copyDatabase(root.resolve(source), next);
       // Opened before the switch, so that a damaged checkpoint cannot replace a valid state.
-      installed = RocksDatabase.openExisting(next, resources, turn);
+      installed = RocksDatabase.openExisting(next, resources, staggerIndex);
       switching = true;
       activate(next);
       RocksDatabase old = database;
       database = installed;
       installed = null;
       old.close();
-      folders.clean(next);
+      generations.clean(next);
       LOG.info(
           "event=checkpoint-installed store={} from={} generation={}",
           directory,
@@ -343,25 +343,25 @@ public final class RocksDbEngine implements KvEngine {
   }
 
   private void activate(Path generation) throws IOException {
-    EngineFolders.fsyncDirectory(generation);
-    folders.activate(generation);
+    EngineDirectory.fsyncDirectory(generation);
+    generations.activate(generation);
   }
 
   private static void copyDatabase(Path source, Path target) throws IOException {
     Files.createDirectory(target);
-    for (Path file : EngineFolders.list(source)) {
+    for (Path file : EngineDirectory.list(source)) {
       String name = file.getFileName().toString();
       Path copy = target.resolve(name);
-      if (TABLE.matcher(name).matches()) {
+      if (TABLE_FILE.matcher(name).matches()) {
         linkOrCopy(file, copy);
-      } else if (OTHER.matcher(name).matches()) {
+      } else if (OTHER_FILE.matcher(name).matches()) {
         Files.copy(file, copy);
       } else {
         continue;
       }
-      EngineFolders.fsync(copy);
+      EngineDirectory.fsync(copy);
     }
-    EngineFolders.fsyncDirectory(target);
+    EngineDirectory.fsyncDirectory(target);
   }
 
   private static void linkOrCopy(Path file, Path copy) throws IOException {
@@ -375,13 +375,13 @@ public final class RocksDbEngine implements KvEngine {
 
   private EngineException failed(String what, Exception cause) {
     String message = what + " (store " + directory + ")";
-    return cause instanceof RocksDBException rocks && isDamage(rocks)
+    return cause instanceof RocksDBException rocks && isCorruption(rocks)
         ? EngineException.damaged(message, cause)
         : new EngineException(message, cause);
   }
 
   /** Returns whether the error is a checksum mismatch or a missing file. */
-  private static boolean isDamage(RocksDBException cause) {
+  private static boolean isCorruption(RocksDBException cause) {
     Status status = cause.getStatus();
     Status.Code code = status == null ? Status.Code.Undefined : status.getCode();
     String message = cause.getMessage();

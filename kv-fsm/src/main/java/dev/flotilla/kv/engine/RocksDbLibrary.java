@@ -38,19 +38,19 @@ public final class RocksDbLibrary {
    *
    * @throws IOException if no directory is usable. The message gives the reason for each
    */
-  public static synchronized Path load(List<Path> folders) throws IOException {
+  public static synchronized Path load(List<Path> directories) throws IOException {
     if (loadedFrom != null) {
       return loadedFrom;
     }
     List<String> problems = new ArrayList<>();
-    for (Path folder : folders) {
+    for (Path directory : directories) {
       try {
-        provide(folder);
-        RocksDB.loadLibrary(List.of(folder.toAbsolutePath().toString()));
-        loadedFrom = folder;
-        return folder;
+        ensureExtracted(directory);
+        RocksDB.loadLibrary(List.of(directory.toAbsolutePath().toString()));
+        loadedFrom = directory;
+        return directory;
       } catch (IOException | UnsatisfiedLinkError e) {
-        problems.add(folder + ": " + e);
+        problems.add(directory + ": " + e);
       }
     }
     throw new IOException(
@@ -63,10 +63,10 @@ public final class RocksDbLibrary {
    * Returns the library's file in the directory, after extracting it from the jar if it is missing
    * or corrupt.
    */
-  static synchronized Path provide(Path folder) throws IOException {
+  static synchronized Path ensureExtracted(Path directory) throws IOException {
     String name = Environment.getJniLibraryFileName("rocksdb");
     // RocksDB.loadLibrary expects a different file name than the one in the jar.
-    Path library = folder.resolve(Environment.getJniLibraryFileName("rocksdbjni"));
+    Path library = directory.resolve(Environment.getJniLibraryFileName("rocksdbjni"));
     try (JarFile jar = jar()) {
       ZipEntry entry = jar.getEntry(name);
       if (entry == null) {
@@ -75,14 +75,14 @@ public final class RocksDbLibrary {
       if (isCopyOf(entry, library)) {
         return library;
       }
-      Files.createDirectories(folder);
+      Files.createDirectories(directory);
       // Serializes concurrent starts. The lock is released when the process exits.
       try (FileChannel channel =
               FileChannel.open(
-                  folder.resolve(LOCK), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+                  directory.resolve(LOCK), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
           FileLock _ = channel.lock()) {
         if (!isCopyOf(entry, library)) {
-          Path next = folder.resolve("next");
+          Path next = directory.resolve("next");
           try (InputStream content = jar.getInputStream(entry)) {
             Files.copy(content, next, StandardCopyOption.REPLACE_EXISTING);
           }

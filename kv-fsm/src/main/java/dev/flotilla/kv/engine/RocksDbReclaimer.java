@@ -40,7 +40,7 @@ final class RocksDbReclaimer implements AutoCloseable {
   private static final long MAX_STEP_BYTES = 512L << 20;
 
   private final RocksDB db;
-  private final Path folder;
+  private final Path directory;
   private final CompactRangeOptions options =
       new CompactRangeOptions()
           .setExclusiveManualCompaction(false)
@@ -68,41 +68,41 @@ final class RocksDbReclaimer implements AutoCloseable {
   private final ReentrantLock lock = new ReentrantLock();
 
   private int cooldownRunsLeft;
-  private volatile long answeredRequests;
+  private volatile long completedRequests;
   private volatile long diskBytes;
-  private volatile KvEngine.Traffic traffic = KvEngine.Traffic.NONE;
+  private volatile KvEngine.WriteStats writeStats = KvEngine.WriteStats.NONE;
 
-  RocksDbReclaimer(RocksDB db, Path folder) throws RocksDBException {
+  RocksDbReclaimer(RocksDB db, Path directory) throws RocksDBException {
     this.db = db;
-    this.folder = folder;
+    this.directory = directory;
     // The space freed before startup is unknown, so assume that each tombstone hides a large
     // record.
-    long markers = 0;
+    long tombstones = 0;
     long recordBytes = 0;
     // Right after opening, the counts in LiveFileMetaData are zero for all but the first few files.
     for (TableProperties table : db.getPropertiesOfAllTables().values()) {
-      markers += table.getNumDeletions();
+      tombstones += table.getNumDeletions();
       recordBytes = Math.max(recordBytes, table.getDataSize() / Math.max(1, table.getNumEntries()));
     }
     List<LiveFileMetaData> tables = db.getLiveFilesMetaData();
     diskBytes = size(tables);
-    freedBytes.set(Math.min(diskBytes, markers * recordBytes));
-    recentBytes.set(aboveLastLevel(tables));
+    freedBytes.set(Math.min(diskBytes, tombstones * recordBytes));
+    recentBytes.set(bytesAboveLastLevel(tables));
     replacingBytes.set(recentBytes.get());
   }
 
   /** Records a write of {@code bytes}, of which {@code newBytes} overwrite nothing. */
-  void received(long bytes, long newBytes) {
+  void recordWrite(long bytes, long newBytes) {
     receivedBytes.addAndGet(bytes);
     recentBytes.addAndGet(bytes);
     replacingBytes.addAndGet(Math.max(0, bytes - newBytes));
   }
 
-  void stalled() {
+  void recordStall() {
     stalls.incrementAndGet();
   }
 
-  void freed(long bytes) {
+  void recordFreedBytes(long bytes) {
     freedBytes.addAndGet(bytes);
   }
 
@@ -112,7 +112,7 @@ final class RocksDbReclaimer implements AutoCloseable {
   }
 
   boolean isRequested() {
-    return answeredRequests < requests.get();
+    return completedRequests < requests.get();
   }
 
   /** Returns the size of the SST files as of the last {@link #run}. */
@@ -121,8 +121,8 @@ final class RocksDbReclaimer implements AutoCloseable {
   }
 
   /** Returns the write statistics as of the last {@link #run}. */
-  KvEngine.Traffic traffic() {
-    return traffic;
+  KvEngine.WriteStats writeStats() {
+    return writeStats;
   }
 
   /** Compacts if that was requested or is worth it. Blocks until the compaction has ended. */
@@ -131,11 +131,12 @@ final class RocksDbReclaimer implements AutoCloseable {
     try {
       if (!closed.get()) {
         compactIfDue();
-        traffic = new KvEngine.Traffic(receivedBytes.get(), writtenBytes(), stalls.get());
+        writeStats = new KvEngine.WriteStats(receivedBytes.get(), writtenBytes(), stalls.get());
       }
     } catch (RocksDBException | IOException e) {
       if (!closed.get()) {
-        throw new UncheckedIOException(new IOException("cannot compact " + folder + ": " + e, e));
+        throw new UncheckedIOException(
+            new IOException("cannot compact " + directory + ": " + e, e));
       }
     } finally {
       lock.unlock();
@@ -151,26 +152,26 @@ final class RocksDbReclaimer implements AutoCloseable {
     diskBytes = size(tables);
     // The estimate uses a fraction rather than a byte count, because the files may be compressed.
     double share = (double) replacing / Math.max(1, recent);
-    long replaced = Math.min(aboveLastLevel(tables), (long) (share * diskBytes));
+    long replaced = Math.min(bytesAboveLastLevel(tables), (long) (share * diskBytes));
     if (cooldownRunsLeft > 0) {
       cooldownRunsLeft--;
-      boolean canWait = replaced < MAX_COOLDOWN_GARBAGE_BYTES && hasRoomFor(MAX_STEP_BYTES);
+      boolean canWait = replaced < MAX_COOLDOWN_GARBAGE_BYTES && hasSpaceFor(MAX_STEP_BYTES);
       replaced = canWait ? 0 : replaced;
     }
     boolean worthIt = freed + replaced >= Math.max(MIN_GARBAGE_BYTES, diskBytes / GARBAGE_DIVISOR);
-    if ((worthIt || seenRequests > answeredRequests) && hasRoomFor(diskBytes - freed)) {
+    if ((worthIt || seenRequests > completedRequests) && hasSpaceFor(diskBytes - freed)) {
       db.compactRange(db.getDefaultColumnFamily(), null, null, options);
       freedBytes.addAndGet(-freed);
       recentBytes.addAndGet(-recent);
       replacingBytes.addAndGet(-replacing);
       diskBytes = size(db.getLiveFilesMetaData());
-      answeredRequests = seenRequests;
+      completedRequests = seenRequests;
       cooldownRunsLeft = COOLDOWN_RUNS;
     }
   }
 
   /** Returns the size of the files above the last level. Only their records can hide older ones. */
-  private static long aboveLastLevel(List<LiveFileMetaData> tables) {
+  private static long bytesAboveLastLevel(List<LiveFileMetaData> tables) {
     int last = tables.stream().mapToInt(LiveFileMetaData::level).max().orElse(0);
     return size(tables.stream().filter(table -> last == 0 || table.level() < last).toList());
   }
@@ -186,8 +187,8 @@ final class RocksDbReclaimer implements AutoCloseable {
   /**
    * Returns whether the disk has space for a compaction. Filling the disk would stop all writes.
    */
-  private boolean hasRoomFor(long liveBytes) throws IOException {
-    return Files.getFileStore(folder).getUsableSpace()
+  private boolean hasSpaceFor(long liveBytes) throws IOException {
+    return Files.getFileStore(directory).getUsableSpace()
         > Math.clamp(liveBytes, MIN_GARBAGE_BYTES, MAX_STEP_BYTES);
   }
 

@@ -121,7 +121,7 @@ public final class RocksDbResources implements AutoCloseable {
    * Returns whether another engine may pin its level-0 filters and indexes in the cache. Pinning
    * speeds up reads, but with hundreds of engines it would exceed the cache's limit.
    */
-  boolean hasRoomToPin() {
+  boolean canPinLevel0() {
     return reclaimers.size() < options.cacheBytes() / CACHE_BYTES_PER_PINNING_ENGINE;
   }
 

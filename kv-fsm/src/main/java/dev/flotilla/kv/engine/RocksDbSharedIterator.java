@@ -29,7 +29,7 @@ final class RocksDbSharedIterator implements AutoCloseable {
    * The upper bound of the previous scan if the iterator is at the first key at or after it, and
    * null otherwise.
    */
-  private byte @Nullable [] reached;
+  private byte @Nullable [] previousEnd;
 
   /** The iterator's current key, or null if the iterator is exhausted or has hit the skip limit. */
   private byte @Nullable [] key;
@@ -45,11 +45,11 @@ final class RocksDbSharedIterator implements AutoCloseable {
    *     is complete
    */
   byte @Nullable [] scan(byte[] from, byte[] to, KvEngine.Visitor visitor) throws RocksDBException {
-    if (!standsAt(from)) {
+    if (!isPositionedAt(from)) {
       iterator.seek(from);
       readKey();
     }
-    reached = null;
+    previousEnd = null;
     byte[] visited = null;
     while (key != null && Arrays.compareUnsigned(key, to) < 0) {
       visited = key;
@@ -59,16 +59,16 @@ final class RocksDbSharedIterator implements AutoCloseable {
       iterator.next();
       readKey();
     }
-    if (key == null && hasGivenUp()) {
+    if (key == null && hitSkipLimit()) {
       return visited == null ? from : Arrays.copyOf(visited, visited.length + 1);
     }
-    reached = to;
+    previousEnd = to;
     return null;
   }
 
-  private boolean standsAt(byte[] from) {
-    return reached != null
-        && Arrays.compareUnsigned(reached, from) <= 0
+  private boolean isPositionedAt(byte[] from) {
+    return previousEnd != null
+        && Arrays.compareUnsigned(previousEnd, from) <= 0
         && (key == null || Arrays.compareUnsigned(from, key) <= 0);
   }
 
@@ -76,7 +76,7 @@ final class RocksDbSharedIterator implements AutoCloseable {
     key = iterator.isValid() ? iterator.key() : null;
   }
 
-  private boolean hasGivenUp() throws RocksDBException {
+  private boolean hitSkipLimit() throws RocksDBException {
     try {
       iterator.status();
       return false;

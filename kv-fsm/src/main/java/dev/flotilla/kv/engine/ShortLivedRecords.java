@@ -62,7 +62,7 @@ final class ShortLivedRecords {
   }
 
   /** Returns false only if all records sort before the key. */
-  boolean mayHaveFrom(byte[] key) {
+  boolean mayHaveKeysFrom(byte[] key) {
     return CacheRecord.prefix(key) <= maxPrefix;
   }
 

@@ -22,12 +22,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class SparseRanges {
   /** A chunk of a scan is cached if it has skipped at least this many tombstones. */
-  private static final int MIN_MARKERS = 32;
+  private static final int MIN_TOMBSTONES = 32;
 
   /** Scans are divided into chunks of at most this many live keys. */
-  private static final int PART_KEYS = 64;
+  private static final int CHUNK_KEYS = 64;
 
-  private static final int MAX_KEYS = 2 * PART_KEYS;
+  private static final int MAX_KEYS = 2 * CHUNK_KEYS;
   private static final int MAX_BYTES = 1 << 20;
 
   /** Approximate overhead of a key in a tree. */
@@ -39,7 +39,7 @@ final class SparseRanges {
 
     void scan(byte[] from, byte @Nullable [] to, KvEngine.Visitor visitor);
 
-    long skippedMarkers();
+    long skippedTombstoneCount();
   }
 
   private static final class Range {
@@ -63,7 +63,7 @@ final class SparseRanges {
   }
 
   /** Updates the range that contains the key. Must be called for every put and delete. */
-  void written(byte[] key, byte[] value) {
+  void onWrite(byte[] key, byte[] value) {
     Map.Entry<byte[], Range> found = containing(key);
     if (found == null) {
       return;
@@ -74,13 +74,13 @@ final class SparseRanges {
     } else if (range.keys.add(key)) {
       bytes += sizeOf(key);
       if (range.keys.size() > MAX_KEYS) {
-        keepEmptyBeginning(found.getKey(), range);
+        truncateAtFirstKey(found.getKey(), range);
       }
       limitMemory();
     }
   }
 
-  private void keepEmptyBeginning(byte[] start, Range range) {
+  private void truncateAtFirstKey(byte[] start, Range range) {
     bytes += sizeOf(range.keys.first()) - sizeOf(range.end);
     range.end = range.keys.first();
     range.keys.forEach(key -> bytes -= sizeOf(key));
@@ -103,7 +103,7 @@ final class SparseRanges {
     byte[] at = from;
     while (at != null && isBefore(at, to)) {
       Map.Entry<byte[], Range> known = containing(at);
-      at = known == null ? walk(at, to, visitor) : lookUp(known.getValue(), at, to, visitor);
+      at = known == null ? scanSource(at, to, visitor) : lookUp(known.getValue(), at, to, visitor);
     }
   }
 
@@ -128,26 +128,27 @@ final class SparseRanges {
    * Scans the source up to the next cached range. Returns the key at which the scan continues, or
    * null if the scan is finished.
    */
-  private byte @Nullable [] walk(byte[] from, byte @Nullable [] to, KvEngine.Visitor visitor) {
+  private byte @Nullable [] scanSource(
+      byte[] from, byte @Nullable [] to, KvEngine.Visitor visitor) {
     byte[] next = ranges.higherKey(from);
     byte[] end = next != null && isBefore(next, to) ? next : to;
-    Walk walk = new Walk(from, visitor);
-    source.scan(from, end, walk);
-    if (!walk.stopped && end != null) {
-      walk.endPart(end);
+    RangeRecorder recorder = new RangeRecorder(from, visitor);
+    source.scan(from, end, recorder);
+    if (!recorder.stopped && end != null) {
+      recorder.endChunk(end);
     }
     limitMemory();
-    return walk.stopped ? null : end;
+    return recorder.stopped ? null : end;
   }
 
-  private final class Walk implements KvEngine.Visitor {
+  private final class RangeRecorder implements KvEngine.Visitor {
     private final KvEngine.Visitor visitor;
     private final List<byte[]> keys = new ArrayList<>();
     private byte[] start;
-    private long markersAtStart = source.skippedMarkers();
+    private long tombstonesAtStart = source.skippedTombstoneCount();
     private boolean stopped;
 
-    Walk(byte[] start, KvEngine.Visitor visitor) {
+    RangeRecorder(byte[] start, KvEngine.Visitor visitor) {
       this.start = start;
       this.visitor = visitor;
     }
@@ -156,19 +157,19 @@ final class SparseRanges {
     public boolean visit(byte[] key, byte[] value) {
       keys.add(key);
       stopped = !visitor.visit(key, value);
-      if (stopped || keys.size() == PART_KEYS) {
-        endPart(Arrays.copyOf(key, key.length + 1));
+      if (stopped || keys.size() == CHUNK_KEYS) {
+        endChunk(Arrays.copyOf(key, key.length + 1));
       }
       return !stopped;
     }
 
-    void endPart(byte[] end) {
-      long markers = source.skippedMarkers();
-      if (markers - markersAtStart >= MIN_MARKERS && bytes <= MAX_BYTES) {
-        remember(start, end, keys);
+    void endChunk(byte[] end) {
+      long tombstones = source.skippedTombstoneCount();
+      if (tombstones - tombstonesAtStart >= MIN_TOMBSTONES && bytes <= MAX_BYTES) {
+        addRange(start, end, keys);
       }
       start = end;
-      markersAtStart = markers;
+      tombstonesAtStart = tombstones;
       keys.clear();
     }
   }
@@ -177,7 +178,7 @@ final class SparseRanges {
    * Caches a range, by extending the range that ends at {@code start} if that has capacity for the
    * keys.
    */
-  private void remember(byte[] start, byte[] end, List<byte[]> keys) {
+  private void addRange(byte[] start, byte[] end, List<byte[]> keys) {
     Map.Entry<byte[], Range> before = ranges.lowerEntry(start);
     Range range;
     if (before != null

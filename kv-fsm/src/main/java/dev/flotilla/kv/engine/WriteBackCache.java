@@ -88,7 +88,7 @@ final class WriteBackCache {
   private long head;
 
   /** The number of dirty records in the active segment. */
-  private int unwritten;
+  private int dirtyCount;
 
   /**
    * Creates an empty cache.
@@ -124,7 +124,7 @@ final class WriteBackCache {
     }
     byte[] value = CacheRecord.value(buffer, offset(position));
     if (position < head - buffer.length / 2) {
-      keep(key, hash, value);
+      putClean(key, hash, value);
     }
     return value;
   }
@@ -138,28 +138,28 @@ final class WriteBackCache {
    *
    * @return false if the active segment is full and dirty records must be written back first
    */
-  boolean keep(byte[] key, byte[] value) {
-    return keep(key, XXH3.hashBytesToLong(key), value);
+  boolean putClean(byte[] key, byte[] value) {
+    return putClean(key, XXH3.hashBytesToLong(key), value);
   }
 
-  private boolean keep(byte[] key, long hash, byte[] value) {
+  private boolean putClean(byte[] key, long hash, byte[] value) {
     int size = CacheRecord.size(key.length, value.length);
     if (size > segmentBytes / SEGMENTS_PER_BUFFER) {
       return true; // too large: would displace too many other records
     }
-    if (!hasRoomFor(size) && !isFrozen() && unwritten == 0) {
+    if (!hasCapacityFor(size) && !isFrozen() && dirtyCount == 0) {
       activeFrom = head;
       activePrefixes.clear();
       release();
     }
-    if (!hasRoomFor(size)) {
+    if (!hasCapacityFor(size)) {
       return false;
     }
     append(key, hash, value, value.length, false);
     return true;
   }
 
-  boolean hasRoomFor(long bytes) {
+  boolean hasCapacityFor(long bytes) {
     if (!isFrozen()) {
       return activeBytes() + bytes <= maxSegmentBytes;
     }
@@ -170,7 +170,7 @@ final class WriteBackCache {
   }
 
   /** Returns whether this many bytes would fit into an empty segment. */
-  boolean couldHold(long bytes) {
+  boolean fitsInSegment(long bytes) {
     return bytes <= segmentBytes;
   }
 
@@ -178,7 +178,7 @@ final class WriteBackCache {
    * Returns an upper bound of the space that the records need, even if each is put several times.
    */
   static long maxBytes(int records, long keyAndValueBytes) {
-    return keyAndValueBytes * 3 / 2 + (long) records * (CacheRecord.HEAD_BYTES + 16);
+    return keyAndValueBytes * 3 / 2 + (long) records * (CacheRecord.HEADER_BYTES + 16);
   }
 
   /** Stores a value as a dirty record. The active segment must have enough capacity. */
@@ -189,8 +189,8 @@ final class WriteBackCache {
     if (position >= activeFrom) {
       int offset = offset(position);
       if (CacheRecord.capacity(buffer, offset) >= value.length) {
-        if (!CacheRecord.isUnwritten(buffer, offset)) {
-          unwritten++;
+        if (!CacheRecord.isDirty(buffer, offset)) {
+          dirtyCount++;
         }
         CacheRecord.replace(buffer, offset, value);
         return;
@@ -201,11 +201,11 @@ final class WriteBackCache {
       }
     }
     append(key, hash, value, capacity, true);
-    unwritten++;
+    dirtyCount++;
   }
 
   /** Removes a key, whose record must not be dirty. */
-  void forget(byte[] key) {
+  void invalidate(byte[] key) {
     int cell = find(key, XXH3.hashBytesToLong(key));
     if (cell >= 0) {
       index[cell] = 0;
@@ -219,8 +219,8 @@ final class WriteBackCache {
     return frozenFrom < activeFrom;
   }
 
-  boolean hasUnwritten() {
-    return isFrozen() || unwritten > 0;
+  boolean hasDirtyRecords() {
+    return isFrozen() || dirtyCount > 0;
   }
 
   /**
@@ -231,9 +231,9 @@ final class WriteBackCache {
     if (isFrozen()) {
       throw new IllegalStateException("a segment is frozen already");
     }
-    DirtySegment segment = new DirtySegment(buffer, frozenFrom, head, unwritten);
+    DirtySegment segment = new DirtySegment(buffer, frozenFrom, head, dirtyCount);
     activeFrom = head;
-    unwritten = 0;
+    dirtyCount = 0;
     BitSet empty = frozenPrefixes;
     frozenPrefixes = activePrefixes;
     activePrefixes = empty;
@@ -256,7 +256,7 @@ final class WriteBackCache {
     activePrefixes.clear();
     frozenPrefixes.clear();
     activeFrom = frozenFrom = head;
-    unwritten = 0;
+    dirtyCount = 0;
   }
 
   /**
@@ -264,11 +264,11 @@ final class WriteBackCache {
    * Deleted keys have the value {@link KvEngine#ABSENT}. The buffer must not change during the
    * iteration.
    */
-  Iterator<Map.Entry<byte[], byte[]>> unwritten(byte[] from, byte @Nullable [] to) {
-    return new InOrder(from, to);
+  Iterator<Map.Entry<byte[], byte[]>> dirtyRecords(byte[] from, byte @Nullable [] to) {
+    return new SortedIterator(from, to);
   }
 
-  private void append(byte[] key, long hash, byte[] value, int capacity, boolean isUnwritten) {
+  private void append(byte[] key, long hash, byte[] value, int capacity, boolean isDirty) {
     int size = CacheRecord.size(key.length, capacity);
     int offset = offset(head);
     if (offset + size > buffer.length) {
@@ -281,7 +281,7 @@ final class WriteBackCache {
     }
     int prefix = CacheRecord.prefix(key);
     int chain = prefix & (chains.length - 1);
-    CacheRecord.write(buffer, offset, key, value, capacity, isUnwritten, chains[chain]);
+    CacheRecord.write(buffer, offset, key, value, capacity, isDirty, chains[chain]);
     chains[chain] = head;
     activePrefixes.set(prefix);
     updateIndex(key, hash, head);
@@ -306,7 +306,7 @@ final class WriteBackCache {
     for (int cell = bucket; cell < bucket + WAYS; cell++) {
       if ((index[cell] & TAG_MASK) == tag
           && position(cell) >= head - buffer.length
-          && CacheRecord.isOf(buffer, offset(position(cell)), key)) {
+          && CacheRecord.hasKey(buffer, offset(position(cell)), key)) {
         return cell;
       }
     }
@@ -359,14 +359,14 @@ final class WriteBackCache {
   }
 
   /** Iterates over the existing key prefixes and sorts the few records of each. */
-  private final class InOrder implements Iterator<Map.Entry<byte[], byte[]>> {
+  private final class SortedIterator implements Iterator<Map.Entry<byte[], byte[]>> {
     private final byte[] from;
     private final byte @Nullable [] to;
     private final List<Map.Entry<byte[], byte[]>> records = new ArrayList<>();
     private int next;
     private int nextPrefix;
 
-    InOrder(byte[] from, byte @Nullable [] to) {
+    SortedIterator(byte[] from, byte @Nullable [] to) {
       this.from = from;
       this.to = to;
       nextPrefix = CacheRecord.prefix(from);

@@ -38,7 +38,7 @@ public final class WriteBackEngine implements KvEngine {
    * Deletes that free this many bytes are written back immediately, because an idle group would
    * otherwise buffer them forever.
    */
-  private static final int FREED_BYTES_PER_WRITE = 1 << 20;
+  private static final int FREED_BYTES_THRESHOLD = 1 << 20;
 
   /**
    * The total memory divided by the limit for short-lived records. These may be drained into a full
@@ -70,7 +70,7 @@ public final class WriteBackEngine implements KvEngine {
   private long newBytes;
 
   /** The number of in-memory tombstones that scans have skipped. */
-  private long skippedMarkers;
+  private long skippedTombstones;
 
   private final LongAdder readSteps = new LongAdder();
 
@@ -107,26 +107,26 @@ public final class WriteBackEngine implements KvEngine {
     readSteps.increment();
     byte[] cached = shortLived.get(key);
     if (cached == null) {
-      cached = isScanned(key) ? inTrees(key) : cache.get(key);
+      cached = isFrequentlyScanned(key) ? getFromTrees(key) : cache.get(key);
     }
     if (cached != null) {
       return KvEngine.isAbsent(cached) ? null : cached;
     }
     byte[] stored = readAhead.get(key);
-    if (!isScanned(key)) {
-      keep(key, stored == null ? KvEngine.ABSENT : stored);
+    if (!isFrequentlyScanned(key)) {
+      cacheClean(key, stored == null ? KvEngine.ABSENT : stored);
     }
     return stored;
   }
 
   @Override
-  public void willRead(Supplier<List<byte[]>> keys) {
+  public void prefetch(Supplier<List<byte[]>> keys) {
     checkOpen();
-    readAhead.announce(keys, key -> !isScanned(key) && !cache.has(key));
+    readAhead.prefetch(keys, key -> !isFrequentlyScanned(key) && !cache.has(key));
   }
 
-  private void keep(byte[] key, byte[] value) {
-    if (!cache.keep(key, value)) {
+  private void cacheClean(byte[] key, byte[] value) {
+    if (!cache.putClean(key, value)) {
       releaseIfWritten();
       if (backgroundWrite == null) {
         // A few dirty records must not prevent reads from being cached.
@@ -135,7 +135,7 @@ public final class WriteBackEngine implements KvEngine {
     }
   }
 
-  private byte @Nullable [] inTrees(byte[] key) {
+  private byte @Nullable [] getFromTrees(byte[] key) {
     byte[] value = tree.get(key);
     return value != null ? value : frozenTree.get(key);
   }
@@ -143,12 +143,12 @@ public final class WriteBackEngine implements KvEngine {
   @Override
   public void scan(byte[] from, byte @Nullable [] to, Visitor visitor) {
     checkOpen();
-    if (shortLived.mayHaveFrom(from)) {
+    if (shortLived.mayHaveKeysFrom(from)) {
       shortLived.drain(this::buffer);
     }
-    long markers = skippedMarkers();
+    long tombstonesBefore = skippedTombstones();
     sparse.scan(from, to, visitor);
-    readSteps.add(1 + skippedMarkers() - markers);
+    readSteps.add(1 + skippedTombstones() - tombstonesBefore);
   }
 
   @Override
@@ -157,15 +157,15 @@ public final class WriteBackEngine implements KvEngine {
   }
 
   @Override
-  public long skippedMarkers() {
-    return skippedMarkers + engine.skippedMarkers();
+  public long skippedTombstones() {
+    return skippedTombstones + engine.skippedTombstones();
   }
 
   @Override
-  public void freed(long bytes) {
+  public void recordFreedBytes(long bytes) {
     freedBytes += bytes;
-    if (freedBytes >= FREED_BYTES_PER_WRITE) {
-      unlessDiskIsFull(() -> {
+    if (freedBytes >= FREED_BYTES_THRESHOLD) {
+      runIgnoringFullDisk(() -> {
         awaitBackgroundWrite();
         startBackgroundWrite();
       });
@@ -175,11 +175,11 @@ public final class WriteBackEngine implements KvEngine {
   @Override
   public void reclaimSpace() {
     checkOpen();
-    unlessDiskIsFull(this::writeAll);
+    runIgnoringFullDisk(this::writeAll);
     engine.reclaimSpace();
   }
 
-  private static void unlessDiskIsFull(Runnable write) {
+  private static void runIgnoringFullDisk(Runnable write) {
     try {
       write.run();
     } catch (NoSpaceException _) {
@@ -190,7 +190,7 @@ public final class WriteBackEngine implements KvEngine {
   @Override
   public Usage usage() {
     Usage below = engine.usage();
-    return new Usage(below.diskBytes(), below.reclaiming(), readSteps.sum(), below.traffic());
+    return new Usage(below.diskBytes(), below.reclaiming(), readSteps.sum(), below.writeStats());
   }
 
   @Override
@@ -200,25 +200,25 @@ public final class WriteBackEngine implements KvEngine {
       return;
     }
     readAhead.discard();
-    Size size = new Size();
+    SizeCounter size = new SizeCounter();
     writes.replay(size);
-    if (!cache.couldHold(size.maxBytes())) {
+    if (!cache.fitsInSegment(size.maxBytes())) {
       writeThrough(writes);
       return;
     }
     releaseIfWritten();
-    if (!cache.hasRoomFor(treeBytes + size.maxBytes())) {
+    if (!cache.hasCapacityFor(treeBytes + size.maxBytes())) {
       awaitBackgroundWrite();
       startBackgroundWrite();
-      if (!cache.hasRoomFor(size.maxBytes())) {
+      if (!cache.hasCapacityFor(size.maxBytes())) {
         awaitBackgroundWrite();
       }
     }
     writes.replay((key, value) -> {
-      boolean wasHeld = shortLived.remove(key);
+      boolean wasShortLived = shortLived.remove(key);
       boolean isAbsorbed =
           KvEngine.isAbsent(value)
-              ? wasHeld || writes.isShortLived(key)
+              ? wasShortLived || writes.isShortLived(key)
               : writes.isShortLived(key) && shortLived.offer(key, value);
       if (!isAbsorbed) {
         buffer(key, value);
@@ -228,8 +228,8 @@ public final class WriteBackEngine implements KvEngine {
   }
 
   private void buffer(byte[] key, byte[] value) {
-    sparse.written(key, value);
-    if (!isScanned(key)) {
+    sparse.onWrite(key, value);
+    if (!isFrequentlyScanned(key)) {
       cache.put(key, value);
       return;
     }
@@ -245,8 +245,8 @@ public final class WriteBackEngine implements KvEngine {
     writeAll();
     engine.write(writes);
     writes.replay((key, value) -> {
-      cache.forget(key);
-      sparse.written(key, value);
+      cache.invalidate(key);
+      sparse.onWrite(key, value);
     });
   }
 
@@ -258,17 +258,17 @@ public final class WriteBackEngine implements KvEngine {
   }
 
   @Override
-  public void flushAsync(Runnable durable) {
+  public void flushAsync(Runnable onDurable) {
     checkOpen();
     releaseIfWritten();
     if (backgroundWrite != null && flushCallback == null) {
       // Defer at most one flush to the next background write. In an idle group that may take long,
       // but only lengthens the replay after a restart. Urgent log compaction calls flush().
-      flushCallback = durable;
+      flushCallback = onDurable;
       return;
     }
     awaitBackgroundWrite();
-    flushCallback = durable;
+    flushCallback = onDurable;
     startBackgroundWrite();
   }
 
@@ -283,7 +283,7 @@ public final class WriteBackEngine implements KvEngine {
   public void install(String directory) {
     checkOpen();
     if (backgroundWrite != null) {
-      backgroundWrite.abandon();
+      backgroundWrite.cancelOrAwait();
       // Kept for a retry, in case the install fails and the old content stays.
       backgroundWrite = backgroundWrite.retry();
     }
@@ -306,7 +306,7 @@ public final class WriteBackEngine implements KvEngine {
     if (!closed) {
       closed = true;
       if (backgroundWrite != null) {
-        backgroundWrite.abandon();
+        backgroundWrite.cancelOrAwait();
       }
       engine.close();
     }
@@ -324,7 +324,7 @@ public final class WriteBackEngine implements KvEngine {
     treeBytes = 0;
     backgroundWrite =
         new BackgroundFlush(
-            engine, new Frozen(segment, frozenTree, newBytes), freedBytes, flushCallback);
+            engine, new FrozenWrites(segment, frozenTree, newBytes), freedBytes, flushCallback);
     newBytes = 0;
     freedBytes = 0;
     flushCallback = null;
@@ -360,13 +360,13 @@ public final class WriteBackEngine implements KvEngine {
 
   private void writeAll() {
     awaitBackgroundWrite();
-    if (cache.hasUnwritten() || !tree.isEmpty() || !shortLived.isEmpty()) {
+    if (cache.hasDirtyRecords() || !tree.isEmpty() || !shortLived.isEmpty()) {
       startBackgroundWrite();
       awaitBackgroundWrite();
     }
   }
 
-  private boolean isScanned(byte[] key) {
+  private boolean isFrequentlyScanned(byte[] key) {
     return CacheRecord.prefix(key) >= scannedPrefix;
   }
 
@@ -390,29 +390,29 @@ public final class WriteBackEngine implements KvEngine {
     @Override
     public void scan(byte[] from, byte @Nullable [] to, Visitor visitor) {
       Consumer<Visitor> stored = above -> engine.scan(from, to, above);
-      Consumer<Visitor> cached = over(cache.unwritten(from, to), stored);
+      Consumer<Visitor> cached = overlay(cache.dirtyRecords(from, to), stored);
       Consumer<Visitor> frozen =
-          over(MergingIterator.range(frozenTree, from, to).entrySet().iterator(), cached);
-      over(MergingIterator.range(tree, from, to).entrySet().iterator(), frozen)
+          overlay(MergingIterator.range(frozenTree, from, to).entrySet().iterator(), cached);
+      overlay(MergingIterator.range(tree, from, to).entrySet().iterator(), frozen)
           .accept((key, value) -> {
             readSteps.increment();
             return visitor.visit(key, value);
           });
     }
 
-    private Consumer<Visitor> over(
+    private Consumer<Visitor> overlay(
         Iterator<Map.Entry<byte[], byte[]>> upper, Consumer<Visitor> lower) {
-      return visitor -> MergingIterator.scan(upper, lower, visitor, () -> skippedMarkers++);
+      return visitor -> MergingIterator.scan(upper, lower, visitor, () -> skippedTombstones++);
     }
 
     @Override
-    public long skippedMarkers() {
-      return WriteBackEngine.this.skippedMarkers();
+    public long skippedTombstoneCount() {
+      return WriteBackEngine.this.skippedTombstones();
     }
   }
 
-  private record Frozen(DirtySegment segment, NavigableMap<byte[], byte[]> tree, long newBytes)
-      implements KvWrites {
+  private record FrozenWrites(
+      DirtySegment segment, NavigableMap<byte[], byte[]> tree, long newBytes) implements KvWrites {
     @Override
     public boolean isEmpty() {
       return segment.isEmpty() && tree.isEmpty();
@@ -425,7 +425,7 @@ public final class WriteBackEngine implements KvEngine {
     }
   }
 
-  private static final class Size implements BiConsumer<byte[], byte[]> {
+  private static final class SizeCounter implements BiConsumer<byte[], byte[]> {
     private long bytes;
     private int records;
 

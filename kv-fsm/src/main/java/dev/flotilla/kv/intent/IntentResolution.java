@@ -38,8 +38,9 @@ public final class IntentResolution {
     this.group = group;
     this.records = records;
     this.attempt = resolve.getAttempt();
-    int most = TxnLimits.MAX_LARGE_STEP_RECORDS;
-    this.recordsLeft = resolve.getMaxRecords() > 0 ? Math.min(resolve.getMaxRecords(), most) : most;
+    int limit = TxnLimits.MAX_LARGE_STEP_RECORDS;
+    this.recordsLeft =
+        resolve.getMaxRecords() > 0 ? Math.min(resolve.getMaxRecords(), limit) : limit;
   }
 
   /**
@@ -56,21 +57,21 @@ public final class IntentResolution {
     return done;
   }
 
-  private boolean isSpent() {
+  private boolean isBudgetExhausted() {
     return recordsLeft <= 0 || bytesLeft <= 0;
   }
 
   private boolean resolveSlot(SlotLock listed) {
     int slot = listed.getSlot();
     IntentHeader header = records.intents().header(slot, attempt);
-    if (header == null || isSpent()) {
+    if (header == null || isBudgetExhausted()) {
       return header == null;
     }
     // Only a header with the listed lock number commits. A delayed duplicate of a step creates a
     // header with a different number.
-    header = header.decided(listed.getNumber() == header.number());
+    header = header.withOutcome(listed.getNumber() == header.lockNumber());
     for (SlotRecord intent : nextIntents(slot, header)) {
-      if (isSpent()
+      if (isBudgetExhausted()
           || !resolveIntent(slot, intent, header.outcome() == IntentHeader.Outcome.COMMITTED)) {
         break;
       }
@@ -106,15 +107,17 @@ public final class IntentResolution {
     IntentRecord intent = IntentRecord.parse(Objects.requireNonNull(stored.value()));
     byte[] recordKey = KeyCodec.data(slot, KeyCodec.keyOfIntent(stored.key()));
     LockRecord.Entry entry = intent.entry();
-    PartsId staged = intent.staged();
+    PartsId staged = intent.stagedParts();
     if (staged != null) {
       if (!commits
           || !(entry.write() instanceof PendingWrite.Value(DataRecord root, _))
-          || !root.isTyped()) {
+          || !root.isCollection()) {
         records.parts().drop(slot, staged);
       } else if (root.parts() == null) {
-        PendingWrite adopting = new PendingWrite.Value(root.withParts(staged), List.of());
-        entry = new LockRecord.Entry(entry.key(), entry.expiresAtMillis(), adopting, entry.note());
+        PendingWrite withStagedParts = new PendingWrite.Value(root.withParts(staged), List.of());
+        entry =
+            new LockRecord.Entry(
+                entry.key(), entry.expiresAtMillis(), withStagedParts, entry.note());
       } else if (!rollForward(stored.key(), intent, staged, root.parts())) {
         return false;
       }
@@ -126,7 +129,7 @@ public final class IntentResolution {
     recordsLeft--;
     bytesLeft -= stored.bytes();
     records.replace(stored.key(), intent, null);
-    new ParticipantSteps(group, records).endKey(recordKey, intent.lock(), entry, commits);
+    new ParticipantSteps(group, records).resolveKey(recordKey, intent.lock(), entry, commits);
     return true;
   }
 
@@ -135,12 +138,12 @@ public final class IntentResolution {
       byte[] intentKey, IntentRecord intent, PartsId staged, PartsId target) {
     int slot = KeyCodec.slotOf(intentKey);
     long next = intent.nextPage();
-    while (!isSpent()) {
+    while (!isBudgetExhausted()) {
       List<StoredPart> pages = records.parts().scan(slot, staged, next, recordsLeft);
       if (pages.isEmpty()) {
         return true;
       }
-      for (int i = 0; i < pages.size() && !isSpent(); i++) {
+      for (int i = 0; i < pages.size() && !isBudgetExhausted(); i++) {
         recordsLeft--;
         bytesLeft -= records.parts().move(slot, staged, target, pages.get(i));
         next = pages.get(i).getNumber();

@@ -12,8 +12,8 @@ import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.KeyLock;
 import dev.flotilla.kv.record.LockRecord;
 import dev.flotilla.kv.record.RecordStore;
-import dev.flotilla.kv.txn.PartDraft;
 import dev.flotilla.kv.txn.StepChecks;
+import dev.flotilla.kv.txn.SubTransaction;
 import dev.flotilla.kv.txn.TxnGroup;
 import dev.flotilla.proto.kv.v1.Attempt;
 import dev.flotilla.proto.kv.v1.Command;
@@ -62,15 +62,15 @@ public final class IntentSteps {
   }
 
   public CommandResult execute(LargeStep step) {
-    String problem = StepChecks.of(step);
+    String problem = StepChecks.validate(step);
     if (problem != null) {
       return StepChecks.invalid(problem);
     }
     Part part = Part.newBuilder().addAllOps(step.getOpsList()).setLarge(true).build();
-    PartDraft draft =
-        new PartDraft(group, records, part, Keep.KEEP_OUTCOME, group.clockMillis())
-            .ofLargeTransaction(true);
-    CommandResult refusal = draft.admit();
+    SubTransaction subTxn =
+        new SubTransaction(group, records, part, Keep.KEEP_OUTCOME, group.clockMillis())
+            .setLargeTransaction(true);
+    CommandResult refusal = subTxn.validate();
     if (refusal != null) {
       return refusal;
     }
@@ -78,10 +78,10 @@ public final class IntentSteps {
       return LOCKS_LOST;
     }
     return switch (step.getKind()) {
-      case KIND_BEGIN, KIND_RENEW -> lease(step);
+      case KIND_BEGIN, KIND_RENEW -> beginOrRenew(step);
       case KIND_LOCK -> lock(step);
       case KIND_STAGE -> stage(step);
-      case KIND_PREPARE -> prepare(step.getAttempt(), draft);
+      case KIND_PREPARE -> prepare(step.getAttempt(), subTxn);
       default -> StepChecks.invalid("no step that this version knows");
     };
   }
@@ -103,20 +103,20 @@ public final class IntentSteps {
     return intent != null && intent.isGranted();
   }
 
-  private CommandResult lease(LargeStep step) {
-    int anchor = step.getAttempt().getAnchorSlot();
-    if (!group.serves(anchor)) {
-      return group.refusal(anchor);
+  private CommandResult beginOrRenew(LargeStep step) {
+    int primarySlot = step.getAttempt().getAnchorSlot();
+    if (!group.serves(primarySlot)) {
+      return group.notServedResult(primarySlot);
     }
-    IntentHeader primary = intents.header(anchor, step.getAttempt());
+    IntentHeader primary = intents.header(primarySlot, step.getAttempt());
     if (primary == null ? step.getKind() == LargeStep.Kind.KIND_RENEW : !primary.isUndecided()) {
       return LOCKS_LOST;
     }
     long untilMillis = group.clockMillis() + Math.clamp(step.getLeaseMillis(), 0, MAX_LEASE_MILLIS);
-    primary = openHeader(anchor, step).withLease(untilMillis);
-    records.setHeader(anchor, step.getAttempt(), primary);
+    primary = openHeader(primarySlot, step).withLease(untilMillis);
+    records.setHeader(primarySlot, step.getAttempt(), primary);
     return OK.toBuilder()
-        .addLocks(SlotLock.newBuilder().setSlot(anchor).setNumber(primary.number()))
+        .addLocks(SlotLock.newBuilder().setSlot(primarySlot).setNumber(primary.lockNumber()))
         .build();
   }
 
@@ -136,28 +136,28 @@ public final class IntentSteps {
     for (int i = 0; i < step.getOpsCount(); i++) {
       ByteString key = keyOf(step.getOps(i));
       int slot = Slots.of(key);
-      IntentRecord own = intents.get(slot, attempt, key);
-      KeyLock other = own == null ? intents.on(slot, key) : null;
+      IntentRecord ownIntent = intents.get(slot, attempt, key);
+      KeyLock other = ownIntent == null ? intents.findLock(slot, key) : null;
       if (other != null) {
         result.addWaitingOps(i).setMustAbort(result.getMustAbort() || isOlder(other, step));
         continue;
       }
-      addedBySlot.merge(slot, own == null ? 1 : 0, Integer::sum);
+      addedBySlot.merge(slot, ownIntent == null ? 1 : 0, Integer::sum);
       if (records.locks().hasOrdinaryLock(key)) {
-        records.replace(KeyCodec.intent(slot, attempt, key), own, IntentRecord.QUEUED);
+        records.replace(KeyCodec.intent(slot, attempt, key), ownIntent, IntentRecord.QUEUED);
         result.addWaitingOps(i);
-      } else if (own == null || !own.isGranted()) {
+      } else if (ownIntent == null || !ownIntent.isGranted()) {
         records.replace(
             KeyCodec.intent(slot, attempt, key),
-            own,
-            IntentRecord.granted(unlessExpired(slot, key)));
+            ownIntent,
+            IntentRecord.granted(readAndPurgeExpired(slot, key)));
       }
     }
     addedBySlot.forEach((slot, added) -> {
       IntentHeader header = openHeader(slot, step);
       records.setHeader(
           slot, attempt, header.withIntents(header.intents() + added, ByteString.EMPTY));
-      result.addLocks(SlotLock.newBuilder().setSlot(slot).setNumber(header.number()));
+      result.addLocks(SlotLock.newBuilder().setSlot(slot).setNumber(header.lockNumber()));
     });
     return result.build();
   }
@@ -179,7 +179,7 @@ public final class IntentSteps {
    * Returns the key's live record, or null. An expired record is deleted first, because a lock
    * suspends expiry and would otherwise make the key reappear.
    */
-  private @Nullable DataRecord unlessExpired(int slot, ByteString key) {
+  private @Nullable DataRecord readAndPurgeExpired(int slot, ByteString key) {
     byte[] recordKey = KeyCodec.data(slot, key);
     KeyState state = new KeyState(records.data(recordKey), 0, group.clockMillis());
     if (state.stored() != null && state.live() == null) {
@@ -190,9 +190,9 @@ public final class IntentSteps {
 
   private CommandResult stage(LargeStep step) {
     for (Command op : step.getOpsList()) {
-      QuotaRule full = group.quotas().judging(op, KeyCodec.data(keyOf(op)));
-      if (full != null) {
-        return QuotaLimits.refusal(full.getPrefix());
+      QuotaRule fullQuota = group.quotas().fullQuotaFor(op, KeyCodec.data(keyOf(op)));
+      if (fullQuota != null) {
+        return QuotaLimits.refusal(fullQuota.getPrefix());
       }
     }
     step.getOpsList().forEach(op -> stage(step.getAttempt(), op.getPut()));
@@ -204,7 +204,7 @@ public final class IntentSteps {
     group.raiseRevision(slot);
     IntentRecord before = Objects.requireNonNull(intents.get(slot, attempt, put.getKey()));
     IntentRecord intent = before;
-    if (before.staged() == null) {
+    if (before.stagedParts() == null) {
       intent = before.withStaged(group.revision(slot), 0);
       records.replace(KeyCodec.intent(slot, attempt, put.getKey()), before, intent);
     }
@@ -218,15 +218,15 @@ public final class IntentSteps {
             PartEdit.newBuilder().setNumber(edit.getNumber()).setContent(ByteString.EMPTY).build());
       }
     }
-    records.parts().edit(slot, Objects.requireNonNull(intent.staged()), pages);
+    records.parts().edit(slot, Objects.requireNonNull(intent.stagedParts()), pages);
   }
 
-  private CommandResult prepare(Attempt attempt, PartDraft draft) {
-    CommandResult evaluated = draft.evaluate();
+  private CommandResult prepare(Attempt attempt, SubTransaction subTxn) {
+    CommandResult evaluated = subTxn.evaluate();
     if (evaluated.hasFailedOp()) {
       return evaluated;
     }
-    draft
+    subTxn
         .locks()
         .forEach((slot, writes) -> {
           // The write needs a new revision. The header's lock number may be too low, because a key
@@ -241,12 +241,12 @@ public final class IntentSteps {
               records.replace(
                   KeyCodec.intent(slot, attempt, write.key()),
                   intent,
-                  intent.prepared(group.revision(slot), write.write(), write.note()));
+                  intent.withPreparedWrite(group.revision(slot), write.write(), write.note()));
             }
           }
           IntentHeader header = Objects.requireNonNull(intents.header(slot, attempt));
           records.setHeader(
-              slot, attempt, header.writtenAt(group.clockMillis()).withDatabases(databases));
+              slot, attempt, header.withFirstWriteAt(group.clockMillis()).withDatabases(databases));
         });
     return OK;
   }

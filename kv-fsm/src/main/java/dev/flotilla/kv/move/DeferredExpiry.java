@@ -20,7 +20,7 @@ import java.util.List;
  */
 public final class DeferredExpiry {
   /** The maximum number of entries reinserted per log entry. */
-  private static final int STEP = 256;
+  private static final int MAX_ENTRIES_PER_STEP = 256;
 
   private final MovableState state;
 
@@ -34,11 +34,11 @@ public final class DeferredExpiry {
   /** Finds the slots that have deferred entries. Must be called after loading the state. */
   void load() {
     slots.clear();
-    if (!state.transfers().any()) {
+    if (!state.transfers().hasEverMoved()) {
       return;
     }
     for (int from = 0; from < Slots.COUNT; from = slots.length()) {
-      List<ExpiryIndex.Due> first = read(from, Slots.COUNT, 1);
+      List<ExpiryIndex.DueEntry> first = read(from, Slots.COUNT, 1);
       if (first.isEmpty()) {
         return;
       }
@@ -46,7 +46,7 @@ public final class DeferredExpiry {
     }
   }
 
-  public void defer(ExpiryIndex.Due due, ExpiryIndex expiry) {
+  public void defer(ExpiryIndex.DueEntry due, ExpiryIndex expiry) {
     expiry.remove(due.atMillis(), due.recordKey());
     byte[] atMillis = new byte[Long.BYTES];
     RecordKeys.putLong(atMillis, 0, due.atMillis());
@@ -61,7 +61,7 @@ public final class DeferredExpiry {
 
   /** Returns whether {@link #resume} has entries to reinsert. */
   public boolean canResume() {
-    return nextFreeSlot() >= 0;
+    return nextResumableSlot() >= 0;
   }
 
   /**
@@ -69,40 +69,40 @@ public final class DeferredExpiry {
    * index.
    */
   public void resume(ExpiryIndex expiry) {
-    int left = STEP;
-    for (int slot = nextFreeSlot(); slot >= 0 && left > 0; slot = nextFreeSlot()) {
-      List<ExpiryIndex.Due> entries = read(slot, slot + 1, left + 1);
-      if (entries.size() <= left) {
+    int remaining = MAX_ENTRIES_PER_STEP;
+    for (int slot = nextResumableSlot(); slot >= 0 && remaining > 0; slot = nextResumableSlot()) {
+      List<ExpiryIndex.DueEntry> entries = read(slot, slot + 1, remaining + 1);
+      if (entries.size() <= remaining) {
         slots.clear(slot);
       }
-      for (ExpiryIndex.Due due : entries.subList(0, Math.min(left, entries.size()))) {
+      for (ExpiryIndex.DueEntry due : entries.subList(0, Math.min(remaining, entries.size()))) {
         byte[] key = due.recordKey();
         state.staged().delete(KeyCodec.deferred(key));
         if (new SlotRecord(key, state.get(key)).indexedAtMillis() == due.atMillis()) {
           expiry.add(due.atMillis(), key);
         }
       }
-      left -= entries.size();
+      remaining -= entries.size();
     }
   }
 
-  private int nextFreeSlot() {
+  private int nextResumableSlot() {
     int slot = slots.nextSetBit(0);
-    while (slot >= 0 && state.transfers().holds(slot)) {
+    while (slot >= 0 && state.transfers().isMoving(slot)) {
       slot = slots.nextSetBit(slot + 1);
     }
     return slot;
   }
 
   /** Returns up to {@code limit} deferred entries of the slots {@code [from, to)}. */
-  public List<ExpiryIndex.Due> read(int from, int to, int limit) {
-    List<ExpiryIndex.Due> entries = new ArrayList<>();
+  public List<ExpiryIndex.DueEntry> read(int from, int to, int limit) {
+    List<ExpiryIndex.DueEntry> entries = new ArrayList<>();
     state.scanArea(
         KeyCodec.deferred(KeyCodec.slot(from)),
         (key, value) -> {
           byte[] recordKey = KeyCodec.recordOf(key);
           return KeyCodec.slotOf(recordKey) < to
-              && entries.add(new ExpiryIndex.Due(RecordKeys.getLong(value, 0), recordKey))
+              && entries.add(new ExpiryIndex.DueEntry(RecordKeys.getLong(value, 0), recordKey))
               && entries.size() < limit;
         });
     return entries;

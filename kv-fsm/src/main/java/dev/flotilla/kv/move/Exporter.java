@@ -57,7 +57,7 @@ final class Exporter {
   /** The digest of the current records behind the cursor. */
   private long digest;
 
-  private Page last = Page.getDefaultInstance();
+  private Page lastPage = Page.getDefaultInstance();
 
   Exporter(long moveId, BitSet slots) {
     this.moveId = moveId;
@@ -69,7 +69,7 @@ final class Exporter {
   }
 
   /** Tracks a changed record if it is in an exported slot and has already been scanned. */
-  void replaced(SlotRecord record, long digestChange) {
+  void onReplaced(SlotRecord record, long digestChange) {
     byte[] key = record.key();
     if (overrun
         || !slots.get(KeyCodec.slotOf(key))
@@ -96,7 +96,7 @@ final class Exporter {
    * call.
    */
   Page page() {
-    return last;
+    return lastPage;
   }
 
   void advance(ReplicatedState state, int maxBytes) {
@@ -111,9 +111,9 @@ final class Exporter {
       cursor = scan.next().toByteArray();
       scanned = cursor.length == 0;
     }
-    last =
+    lastPage =
         Page.newBuilder()
-            .setNumber(last.getNumber() + 1)
+            .setNumber(lastPage.getNumber() + 1)
             .setRecords(SlotRecord.encode(records))
             .setCount(records.size())
             .build();

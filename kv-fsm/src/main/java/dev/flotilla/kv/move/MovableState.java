@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 public abstract class MovableState extends ReplicatedState {
   @SuppressWarnings("this-escape") // The constructor only stores the reference.
-  private final DeferredExpiry deferred = new DeferredExpiry(this);
+  private final DeferredExpiry deferredExpiry = new DeferredExpiry(this);
 
   private Transfers transfers = Transfers.NONE;
   private @Nullable Exporter exporter;
@@ -46,10 +46,10 @@ public abstract class MovableState extends ReplicatedState {
   protected abstract long entryIndex();
 
   /** Returns the number of client requests that this replica has seen. */
-  protected abstract long requests();
+  protected abstract long requestCount();
 
   /** Called when a move has replaced a record that {@linkplain RecordKind#isCached is cached}. */
-  protected abstract void forgetCached(int slot);
+  protected abstract void invalidateCaches(int slot);
 
   /** Called when a move blocks or unblocks client access to slots for the handover. */
   protected abstract void servedSlotsChanged();
@@ -60,13 +60,13 @@ public abstract class MovableState extends ReplicatedState {
     byte[] moves = get(KeyCodec.TRANSFERS);
     transfers = moves == null ? Transfers.NONE : Transfers.decode(moves);
     exporter = null; // An existing exporter would have missed the changes in the loaded state.
-    deferred.load();
+    deferredExpiry.load();
   }
 
   @Override
-  protected final void replaced(byte[] key, byte @Nullable [] after, long digestChange) {
+  protected final void onReplaced(byte[] key, byte @Nullable [] after, long digestChange) {
     if (exporter != null) {
-      exporter.replaced(new SlotRecord(key, after), digestChange);
+      exporter.onReplaced(new SlotRecord(key, after), digestChange);
     }
   }
 
@@ -84,8 +84,8 @@ public abstract class MovableState extends ReplicatedState {
   }
 
   /** Returns the expiries that are postponed until their slot's move ends. */
-  public final DeferredExpiry deferred() {
-    return deferred;
+  public final DeferredExpiry deferredExpiry() {
+    return deferredExpiry;
   }
 
   final boolean ownsAll(BitSet slots) {

@@ -22,7 +22,7 @@ final class MoveAnswers {
     return of(MoveStatus.MOVE_STATUS_OK);
   }
 
-  static MoveResult.Builder past() {
+  static MoveResult.Builder outdatedStep() {
     return of(MoveStatus.MOVE_STATUS_PAST).setMessage("the group is past this step of the move");
   }
 

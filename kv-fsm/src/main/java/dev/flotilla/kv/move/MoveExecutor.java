@@ -3,7 +3,7 @@ package dev.flotilla.kv.move;
 import static dev.flotilla.kv.move.MoveAnswers.badSlots;
 import static dev.flotilla.kv.move.MoveAnswers.busyWith;
 import static dev.flotilla.kv.move.MoveAnswers.ok;
-import static dev.flotilla.kv.move.MoveAnswers.past;
+import static dev.flotilla.kv.move.MoveAnswers.outdatedStep;
 import static dev.flotilla.kv.move.MoveAnswers.refused;
 
 import com.google.protobuf.ByteString;
@@ -39,8 +39,8 @@ import org.jspecify.annotations.Nullable;
  * (deletes) its copy.
  */
 public final class MoveExecutor {
-  private static final int TRIM_RECORDS = 1_000;
-  private static final int TRIM_BYTES = 4 << 20;
+  private static final int MAX_TRIM_RECORDS = 1_000;
+  private static final int MAX_TRIM_BYTES = 4 << 20;
 
   private final MovableState state;
   private final SessionTable sessions;
@@ -87,7 +87,7 @@ public final class MoveExecutor {
       case ACTIVATE -> activate(id, command.getActivate());
       case RELEASE -> release(id, command.getRelease());
       case ABORT -> command.getAbort().getIncoming() ? abortIncoming(id) : abortOutgoing(id);
-      case TRIM -> trim(id, Math.clamp(command.getTrim().getMaxRecords(), 1, TRIM_RECORDS));
+      case TRIM -> trim(id, Math.clamp(command.getTrim().getMaxRecords(), 1, MAX_TRIM_RECORDS));
       case STEP_NOT_SET -> throw new IllegalArgumentException("no step");
     };
   }
@@ -97,7 +97,7 @@ public final class MoveExecutor {
   private MoveResult.Builder freeze(long id, Freeze freeze) {
     Transfer outgoing = state.transfers().outgoing();
     if (id <= outgoing.id()) {
-      return outgoing.is(id, Phase.FROZEN) ? ok() : past();
+      return outgoing.isInPhase(id, Phase.FROZEN) ? ok() : outdatedStep();
     }
     if (outgoing.phase() != Phase.DONE) {
       return busyWith(outgoing);
@@ -118,8 +118,8 @@ public final class MoveExecutor {
 
   private MoveResult.Builder release(long id, Release release) {
     Transfer outgoing = state.transfers().outgoing();
-    if (!outgoing.is(id, Phase.FROZEN)) {
-      return id <= outgoing.id() ? past() : refused("it has not frozen the slots");
+    if (!outgoing.isInPhase(id, Phase.FROZEN)) {
+      return id <= outgoing.id() ? outdatedStep() : refused("it has not frozen the slots");
     }
     state.release(outgoing.slots(), release.getEpoch());
     setOutgoing(Transfer.of(id, Phase.RELEASED, outgoing.slots(), outgoing.frozenIndex()));
@@ -129,9 +129,9 @@ public final class MoveExecutor {
 
   private MoveResult.Builder abortOutgoing(long id) {
     Transfer outgoing = state.transfers().outgoing();
-    if (!outgoing.is(id, Phase.FROZEN)) {
+    if (!outgoing.isInPhase(id, Phase.FROZEN)) {
       if (id <= outgoing.id()) {
-        return past();
+        return outdatedStep();
       }
       if (outgoing.phase() != Phase.DONE) {
         return busyWith(outgoing);
@@ -160,15 +160,15 @@ public final class MoveExecutor {
       }
       return importPage(Transfer.of(id, Phase.COPYING, slots, 0), page);
     }
-    if (incoming.is(id, Phase.READY) && page.getNumber() <= incoming.pages()) {
-      return page.hasSeal() ? compare(incoming.digest(), page) : ok();
+    if (incoming.isInPhase(id, Phase.READY) && page.getNumber() <= incoming.pages()) {
+      return page.hasSeal() ? verifyDigest(incoming.digest(), page) : ok();
     }
-    return incoming.is(id, Phase.COPYING) ? importPage(incoming, page) : past();
+    return incoming.isInPhase(id, Phase.COPYING) ? importPage(incoming, page) : outdatedStep();
   }
 
   private boolean isInUse(int slot) {
     return state.owns(slot)
-        || state.transfers().holds(slot)
+        || state.transfers().isMoving(slot)
         || state.get(KeyCodec.slot(slot)) != null;
   }
 
@@ -196,7 +196,7 @@ public final class MoveExecutor {
       digest += replace(record.key(), isNew ? null : state.get(record.key()), record.value());
       highest = isNew ? record.key() : highest;
     }
-    MoveResult.Builder result = page.hasSeal() ? compare(digest, page) : ok();
+    MoveResult.Builder result = page.hasSeal() ? verifyDigest(digest, page) : ok();
     boolean sealed = page.hasSeal() && result.getStatus() == MoveStatus.MOVE_STATUS_OK;
     setIncoming(
         new Transfer(
@@ -210,7 +210,7 @@ public final class MoveExecutor {
     return result;
   }
 
-  private static MoveResult.Builder compare(long digest, Page last) {
+  private static MoveResult.Builder verifyDigest(long digest, Page last) {
     return digest == last.getSeal().getDigest()
         ? ok()
         : refused("its copy differs from the source's records");
@@ -218,9 +218,9 @@ public final class MoveExecutor {
 
   private MoveResult.Builder activate(long id, Activate activate) {
     Transfer incoming = state.transfers().incoming();
-    if (!incoming.is(id, Phase.READY)) {
-      return id < incoming.id() || incoming.is(id, Phase.DONE)
-          ? past()
+    if (!incoming.isInPhase(id, Phase.READY)) {
+      return id < incoming.id() || incoming.isInPhase(id, Phase.DONE)
+          ? outdatedStep()
           : refused("it has no sealed copy of the slots");
     }
     setIncoming(Transfer.done(id));
@@ -236,12 +236,12 @@ public final class MoveExecutor {
 
   private MoveResult.Builder abortIncoming(long id) {
     Transfer incoming = state.transfers().incoming();
-    if (incoming.is(id, Phase.COPYING) || incoming.is(id, Phase.READY)) {
+    if (incoming.isInPhase(id, Phase.COPYING) || incoming.isInPhase(id, Phase.READY)) {
       setIncoming(Transfer.trimming(id, incoming.slots(), ByteString.EMPTY));
       return ok();
     }
     if (id <= incoming.id()) {
-      return past();
+      return outdatedStep();
     }
     if (incoming.phase() != Phase.DONE) {
       return busyWith(incoming);
@@ -263,15 +263,16 @@ public final class MoveExecutor {
     if (transfer.phase() != Phase.RELEASED && transfer.phase() != Phase.TRIMMING) {
       return refused("the move is not decided");
     }
-    SlotScan scan = SlotScan.of(state, transfer.slots(), transfer.cursor(), maxRecords, TRIM_BYTES);
+    SlotScan scan =
+        SlotScan.of(state, transfer.slots(), transfer.cursor(), maxRecords, MAX_TRIM_BYTES);
     scan.records().forEach(record -> replace(record.key(), record.value(), null));
     boolean trimmed = scan.next().isEmpty();
-    Transfer rest =
+    Transfer remaining =
         trimmed ? Transfer.done(id) : Transfer.trimming(id, transfer.slots(), scan.next());
     if (isSource) {
-      setOutgoing(rest);
+      setOutgoing(remaining);
     } else {
-      setIncoming(rest);
+      setIncoming(remaining);
     }
     return ok().setTrimmed(trimmed);
   }
@@ -284,7 +285,7 @@ public final class MoveExecutor {
   private long replace(byte[] key, byte @Nullable [] before, byte @Nullable [] after) {
     RecordKind kind = RecordKind.of(key);
     if (kind.isCached()) {
-      state.forgetCached(KeyCodec.slotOf(key));
+      state.invalidateCaches(KeyCodec.slotOf(key));
     }
     return store.replace(
         key, before == null ? null : kind.parse(before), after == null ? null : kind.parse(after));

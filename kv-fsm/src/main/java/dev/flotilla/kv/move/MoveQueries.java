@@ -2,7 +2,7 @@ package dev.flotilla.kv.move;
 
 import static dev.flotilla.kv.move.MoveAnswers.badSlots;
 import static dev.flotilla.kv.move.MoveAnswers.ok;
-import static dev.flotilla.kv.move.MoveAnswers.past;
+import static dev.flotilla.kv.move.MoveAnswers.outdatedStep;
 import static dev.flotilla.kv.move.MoveAnswers.refused;
 
 import com.google.protobuf.ByteString;
@@ -30,8 +30,8 @@ import java.util.BitSet;
  */
 public final class MoveQueries {
   private static final int MAX_PAGE_BYTES = 1 << 20;
-  private static final int SURVEY_RECORDS = 4_096;
-  private static final int SURVEY_BYTES = 4 << 20;
+  private static final int MAX_SURVEY_RECORDS = 4_096;
+  private static final int MAX_SURVEY_BYTES = 4 << 20;
 
   private final MovableState state;
 
@@ -48,7 +48,7 @@ public final class MoveQueries {
           case REPORT -> ok().setReport(report());
           case OP_NOT_SET -> refused("no query this version knows");
         };
-    return result.setClockMillis(nowMillis).setRequests(state.requests()).build();
+    return result.setClockMillis(nowMillis).setRequests(state.requestCount()).build();
   }
 
   public SlotReport report() {
@@ -64,9 +64,9 @@ public final class MoveQueries {
   private MoveResult.Builder export(long id, Export export, long nowMillis) {
     Transfer outgoing = state.transfers().outgoing();
     Exporter exporter = state.exporter();
-    if ((id <= outgoing.id() && !outgoing.is(id, Phase.FROZEN))
+    if ((id <= outgoing.id() && !outgoing.isInPhase(id, Phase.FROZEN))
         || (exporter != null && id < exporter.moveId())) {
-      return past();
+      return outdatedStep();
     }
     if (exporter == null || exporter.moveId() != id) {
       BitSet slots = MoveAnswers.slots(export.getSlotsList());
@@ -92,7 +92,7 @@ public final class MoveQueries {
       return refused("its export is at page " + exporter.page().getNumber());
     }
     Page.Builder page = exporter.page().toBuilder();
-    if (outgoing.is(id, Phase.FROZEN) && exporter.isCaughtUp()) {
+    if (outgoing.isInPhase(id, Phase.FROZEN) && exporter.isCaughtUp()) {
       page.setSeal(
           Seal.newBuilder()
               .setFrozenIndex(outgoing.frozenIndex())
@@ -106,16 +106,17 @@ public final class MoveQueries {
 
   private MoveResult.Builder survey(long id, Survey survey) {
     Transfer outgoing = state.transfers().outgoing();
-    if (id != 0 && !outgoing.is(id, Phase.RELEASED)) {
-      return id > outgoing.id() || outgoing.is(id, Phase.FROZEN)
+    if (id != 0 && !outgoing.isInPhase(id, Phase.RELEASED)) {
+      return id > outgoing.id() || outgoing.isInPhase(id, Phase.FROZEN)
           ? refused("it has not released the slots")
-          : past();
+          : outdatedStep();
     }
     BitSet slots = MoveAnswers.slots(survey.getSlotsList());
     if (slots == null) {
       return badSlots();
     }
-    SlotScan scan = SlotScan.of(state, slots, survey.getFrom(), SURVEY_RECORDS, SURVEY_BYTES);
+    SlotScan scan =
+        SlotScan.of(state, slots, survey.getFrom(), MAX_SURVEY_RECORDS, MAX_SURVEY_BYTES);
     MoveResult.Builder result = ok().setNext(scan.next());
     SlotSize.Builder size = null;
     long digest = 0;

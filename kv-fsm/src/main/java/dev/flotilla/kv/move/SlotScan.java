@@ -36,7 +36,7 @@ final class SlotScan {
   static SlotScan of(
       ReplicatedState state, BitSet slots, ByteString from, int maxRecords, int maxBytes) {
     SlotScan scan = new SlotScan(maxRecords, maxBytes);
-    byte[] resumeAt = from.size() < KeyCodec.HEAD_BYTES ? KeyCodec.slot(0) : from.toByteArray();
+    byte[] resumeAt = from.size() < KeyCodec.PREFIX_BYTES ? KeyCodec.slot(0) : from.toByteArray();
     state.staged().scanSeries(() -> scan.read(state, slots, resumeAt));
     return scan;
   }

@@ -48,7 +48,7 @@ public record Transfer(
   }
 
   /** The storage encoding of phases: each is stored as its index in this list. */
-  private static final List<Phase> STORED =
+  private static final List<Phase> PHASES_BY_CODE =
       List.of(Phase.DONE, Phase.COPYING, Phase.READY, Phase.FROZEN, Phase.RELEASED, Phase.TRIMMING);
 
   public static Transfer done(long id) {
@@ -63,7 +63,7 @@ public record Transfer(
     return new Transfer(id, Phase.TRIMMING, slots, 0, 0, 0, cursor);
   }
 
-  boolean is(long moveId, Phase expected) {
+  boolean isInPhase(long moveId, Phase expected) {
     return id == moveId && phase == expected;
   }
 
@@ -85,7 +85,10 @@ public record Transfer(
   }
 
   void writeTo(RecordWriter writer) {
-    writer.writeNumber(id).writeByte(STORED.indexOf(phase)).writeNumber(slots.cardinality());
+    writer
+        .writeNumber(id)
+        .writeByte(PHASES_BY_CODE.indexOf(phase))
+        .writeNumber(slots.cardinality());
     slots.stream().forEach(writer::writeNumber);
     writer.writeNumber(pages).writeFixedLong(digest).writeNumber(frozenIndex);
     writer.writeNumber(cursor.size()).writeBytes(cursor);
@@ -94,7 +97,7 @@ public record Transfer(
   static Transfer readFrom(RecordReader reader) {
     long id = reader.readNumber();
     int phase = reader.readByte();
-    if (phase >= STORED.size()) {
+    if (phase >= PHASES_BY_CODE.size()) {
       throw new IllegalStateException("a move is in the unknown phase " + phase);
     }
     BitSet slots = new BitSet();
@@ -103,7 +106,7 @@ public record Transfer(
     }
     return new Transfer(
         id,
-        STORED.get(phase),
+        PHASES_BY_CODE.get(phase),
         slots,
         reader.readNumber(),
         reader.readFixedLong(),

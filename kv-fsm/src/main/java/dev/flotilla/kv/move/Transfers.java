@@ -17,21 +17,21 @@ public record Transfers(Transfer outgoing, Transfer incoming) {
   }
 
   /** Returns whether the group has ever taken part in a move. */
-  public boolean any() {
+  public boolean hasEverMoved() {
     return outgoing.id() != 0 || incoming.id() != 0;
   }
 
   /** Returns whether a move controls the slot's records, so that nothing else may change them. */
-  public boolean holds(int slot) {
+  public boolean isMoving(int slot) {
     return outgoing.slots().get(slot) || incoming.slots().get(slot);
   }
 
-  public boolean holdsAny() {
+  public boolean hasMovingSlots() {
     return !outgoing.slots().isEmpty() || !incoming.slots().isEmpty();
   }
 
   /** Returns whether the slot is being handed over, during which neither group serves it. */
-  public boolean pauses(int slot) {
+  public boolean isInHandover(int slot) {
     return (outgoing.awaitsDecision() && outgoing.slots().get(slot))
         || (incoming.awaitsDecision() && incoming.slots().get(slot));
   }
@@ -41,7 +41,7 @@ public record Transfers(Transfer outgoing, Transfer incoming) {
    * the outgoing move may raise the group's epoch (the version of its slot assignment) above that
    * of the incoming move before the incoming slots are served.
    */
-  public boolean frozen() {
+  public boolean hasSlotsInHandover() {
     return outgoing.awaitsDecision() || incoming.awaitsDecision();
   }
 

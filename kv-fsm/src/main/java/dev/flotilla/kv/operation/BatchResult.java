@@ -33,8 +33,8 @@ public final class BatchResult {
     if (result == null) {
       writer.writeNumber(0);
     } else {
-      byte[] answer = result.encode();
-      writer.writeNumber(answer.length).writeBytes(answer);
+      byte[] encoded = result.encode();
+      writer.writeNumber(encoded.length).writeBytes(encoded);
     }
   }
 
@@ -43,8 +43,8 @@ public final class BatchResult {
   }
 
   /** Returns whether a stored response belongs to a batch. */
-  public static boolean isOfBatch(byte[] answer) {
-    return (answer[0] & 0xFF) == MARKER;
+  public static boolean isBatchResult(byte[] encoded) {
+    return (encoded[0] & 0xFF) == MARKER;
   }
 
   public static CommandResult toProto(byte[] stored) {
@@ -52,8 +52,8 @@ public final class BatchResult {
     RecordReader reader = new RecordReader(stored);
     reader.readByte();
     while (!reader.atEnd()) {
-      byte[] answer = reader.readBytes();
-      all.addResults(answer.length == 0 ? SKIPPED : KeyResult.decode(answer).toProto());
+      byte[] encoded = reader.readBytes();
+      all.addResults(encoded.length == 0 ? SKIPPED : KeyResult.decode(encoded).toProto());
     }
     return all.build();
   }

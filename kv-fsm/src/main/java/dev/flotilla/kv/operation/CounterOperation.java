@@ -43,11 +43,11 @@ enum CounterOperation implements KeyOperation {
     @Override
     public Evaluation evaluate(Command command, KeyState key) {
       Add add = command.getAdd();
-      if (!key.meets(add.getCondition())) {
+      if (!key.satisfies(add.getCondition())) {
         return Evaluation.unchanged(key, Code.CONDITION_FAILED, 0);
       }
       DataRecord current = key.live();
-      if (current != null && current.isTyped()) {
+      if (current != null && current.isCollection()) {
         return Evaluation.wrongType(current);
       }
       if (current != null && current.valueBytes() > DecimalCounter.MAX_BYTES) {
@@ -60,11 +60,11 @@ enum CounterOperation implements KeyOperation {
         return Evaluation.unchanged(key, Code.NOT_A_NUMBER, 0);
       }
       long before = counter.getAsLong();
-      OptionalLong allowed = DecimalCounter.sum(before, add);
-      if (allowed.isEmpty()) {
+      OptionalLong boundedSum = DecimalCounter.sum(before, add);
+      if (boundedSum.isEmpty()) {
         return Evaluation.unchanged(key, Code.OUT_OF_BOUNDS, before);
       }
-      long sum = allowed.getAsLong();
+      long sum = boundedSum.getAsLong();
       long expiresAtMillis =
           current == null ? key.expiresAt(add.getTtlMillis()) : current.expiresAtMillis();
       DataRecord record = key.withValue(DecimalCounter.toBytes(sum), expiresAtMillis);

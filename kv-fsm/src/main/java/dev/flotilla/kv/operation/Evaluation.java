@@ -39,7 +39,7 @@ public record Evaluation(@Nullable KeyWrite write, KeyResult result) {
       boolean returnValue,
       Function<DataRecord, Evaluation> change) {
     DataRecord current = key.live();
-    if (!key.meets(condition)) {
+    if (!key.satisfies(condition)) {
       return unchanged(key, Code.CONDITION_FAILED, 0);
     }
     if (current == null) {
@@ -48,11 +48,11 @@ public record Evaluation(@Nullable KeyWrite write, KeyResult result) {
     if (!returnValue) {
       return change.apply(current);
     }
-    if (current.isTyped()) {
+    if (current.isCollection()) {
       return wrongType(current);
     }
     return current.valueBytes() > KeyResult.MAX_VALUE_BYTES
         ? unchanged(key, Code.VALUE_TOO_LARGE, current.valueBytes())
-        : new Evaluation(change.apply(current).write(), KeyResult.returning(current));
+        : new Evaluation(change.apply(current).write(), KeyResult.withValueOf(current));
   }
 }

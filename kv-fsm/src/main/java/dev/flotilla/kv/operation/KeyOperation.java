@@ -15,7 +15,7 @@ public interface KeyOperation {
    * Runs the state-independent checks specific to this operation. Returns an error message, or null
    * if the checks pass.
    */
-  default @Nullable String problem(Command command) {
+  default @Nullable String validate(Command command) {
     return null;
   }
 

@@ -15,11 +15,11 @@ public final class KeyReads {
    * Returns the operation's result. The caller adds any requested parts (sub-records of the key,
    * such as the pages of a collection).
    *
-   * @param command a {@linkplain CommandOperation#onlyReads read-only} operation
+   * @param command a {@linkplain CommandOperation#isReadOnly read-only} operation
    */
   public static CommandResult evaluate(Command command, KeyState key) {
     CommandOperation operation = CommandOperation.of(command);
-    if (!key.meets(operation.condition(command))) {
+    if (!key.satisfies(operation.condition(command))) {
       return key.result(KeyResult.Code.CONDITION_FAILED, 0).toProto();
     }
     if (!operation.returnsValue(command)) {
@@ -37,10 +37,10 @@ public final class KeyReads {
     long expiresAtMillis = record.expiresAtMillis();
     if (read.getAnyType()) {
       result.setType(record.type()).setExpiresAtMillis(expiresAtMillis);
-    } else if (record.isTyped()) {
+    } else if (record.isCollection()) {
       return KeyResult.wrongType(record).toProto();
     }
-    if (isLeftOut(record, read)) {
+    if (exceedsStringLimit(record, read)) {
       result.setValueBytes(record.valueBytes());
     } else if (!read.getOmitValue()) {
       result.setValue(record.value());
@@ -54,10 +54,10 @@ public final class KeyReads {
         .build();
   }
 
-  private static boolean isLeftOut(DataRecord record, Read read) {
+  private static boolean exceedsStringLimit(DataRecord record, Read read) {
     return read.getAnyType()
         && read.getMaxStringBytes() != 0
-        && !record.isTyped()
+        && !record.isCollection()
         && Integer.compareUnsigned(record.valueBytes(), read.getMaxStringBytes()) > 0;
   }
 }

@@ -64,7 +64,7 @@ public record KeyResult(Code code, long revision, boolean existed, long number, 
     this(code, revision, existed, number, ByteString.EMPTY);
   }
 
-  static KeyResult returning(DataRecord record) {
+  static KeyResult withValueOf(DataRecord record) {
     return new KeyResult(Code.VALUE, record.revision(), true, 0, record.value());
   }
 
@@ -87,18 +87,18 @@ public record KeyResult(Code code, long revision, boolean existed, long number, 
     if (packed >>> 1 >= Code.ALL.length) {
       throw new IllegalStateException("unknown answer " + packed + " in a session");
     }
-    KeyResult answer =
+    KeyResult decoded =
         new KeyResult(Code.ALL[packed >>> 1], reader.readNumber(), (packed & 1) != 0);
-    if (answer.code.hasNumber) {
-      return new KeyResult(answer.code, answer.revision, answer.existed, reader.readFixedLong());
+    if (decoded.code.hasNumber) {
+      return new KeyResult(decoded.code, decoded.revision, decoded.existed, reader.readFixedLong());
     }
-    if (answer.code == Code.OVER_QUOTA) {
+    if (decoded.code == Code.OVER_QUOTA) {
       return overQuota(ByteString.copyFrom(reader.readRest()));
     }
-    return answer.code == Code.VALUE
+    return decoded.code == Code.VALUE
         ? new KeyResult(
-            answer.code, answer.revision, true, 0, ByteString.copyFrom(reader.readRest()))
-        : answer;
+            decoded.code, decoded.revision, true, 0, ByteString.copyFrom(reader.readRest()))
+        : decoded;
   }
 
   public byte[] encode() {
@@ -127,7 +127,7 @@ public record KeyResult(Code code, long revision, boolean existed, long number, 
       result.setValue(value);
     } else if (code == Code.WRONG_TYPE) {
       ValueType type = ValueTypes.of((int) number);
-      result.clearNumber().setType(type).setMessage(ValueTypes.wrongType(type));
+      result.clearNumber().setType(type).setMessage(ValueTypes.wrongTypeMessage(type));
     }
     return result.build();
   }

@@ -19,7 +19,7 @@ public record KeyState(@Nullable DataRecord stored, long nextRevision, long cloc
     return stored != null && stored.isLive(clockMillis) ? stored : null;
   }
 
-  boolean meets(Condition condition) {
+  boolean satisfies(Condition condition) {
     DataRecord current = live();
     return switch (condition.getTestCase()) {
       case TEST_NOT_SET -> true;
@@ -60,15 +60,23 @@ public record KeyState(@Nullable DataRecord stored, long nextRevision, long cloc
    *
    * @param keepsParts whether the key keeps its parts (sub-records, such as the pages of a
    *     collection)
-   * @param restored the revision requested by an import, or 0 if there is none
+   * @param restoredRevision the revision requested by an import, or 0 if there is none
    */
   DataRecord withValue(
-      ByteString value, ValueType type, boolean keepsParts, long expiresAtMillis, long restored) {
+      ByteString value,
+      ValueType type,
+      boolean keepsParts,
+      long expiresAtMillis,
+      long restoredRevision) {
     DataRecord current = live();
-    long change = Math.max(nextRevision, restored);
-    long revision = restored > (stored == null ? 0 : stored.revision()) ? restored : change;
+    long changeRevision = Math.max(nextRevision, restoredRevision);
+    long revision =
+        restoredRevision > (stored == null ? 0 : stored.revision())
+            ? restoredRevision
+            : changeRevision;
     long createRevision = current == null ? revision : current.createRevision();
     DataRecord.PartsId parts = keepsParts && current != null ? current.parts() : null;
-    return DataRecord.of(revision, createRevision, change, expiresAtMillis, type, parts, value);
+    return DataRecord.of(
+        revision, createRevision, changeRevision, expiresAtMillis, type, parts, value);
   }
 }

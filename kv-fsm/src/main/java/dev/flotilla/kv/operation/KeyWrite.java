@@ -8,9 +8,9 @@ import org.jspecify.annotations.Nullable;
  *
  * @param record the key's new record, or null to delete the key
  * @param slotRevision the revision of the key's slot after the change
- * @param isEvent whether watchers are notified of the change
+ * @param notifiesWatchers whether watchers are notified of the change
  */
-public record KeyWrite(@Nullable DataRecord record, long slotRevision, boolean isEvent) {
+public record KeyWrite(@Nullable DataRecord record, long slotRevision, boolean notifiesWatchers) {
   static KeyWrite ofValue(DataRecord record) {
     return new KeyWrite(record, record.changeRevision(), true);
   }

@@ -26,7 +26,7 @@ public final class TxnAnswer {
   private static final int EXISTED = 1;
   private static final int NUMBER = 2;
   private static final int FAILED_OP = 4;
-  private static final int CHANGE = 8;
+  private static final int CHANGE_REVISION = 8;
   private static final int VALUE = 16;
   private static final int RESULTS_OMITTED = 32;
   private static final int MESSAGE = 64;
@@ -37,8 +37,8 @@ public final class TxnAnswer {
   private TxnAnswer() {}
 
   /** Returns whether a stored response belongs to a transaction. */
-  public static boolean isOfTransaction(byte[] answer) {
-    return (answer[0] & 0xFF) == MARKER;
+  public static boolean isTransactionResult(byte[] response) {
+    return (response[0] & 0xFF) == MARKER;
   }
 
   /** Returns whether this format can represent a result that a transaction coordinator has sent. */
@@ -55,21 +55,21 @@ public final class TxnAnswer {
         && result.getLocksCount() == 0;
   }
 
-  public static byte[] encode(CommandResult answer) {
-    RecordWriter writer = new RecordWriter(8 + 8 * answer.getResultsCount()).writeByte(MARKER);
-    write(answer, writer);
-    answer.getResultsList().forEach(result -> write(result, writer));
+  public static byte[] encode(CommandResult response) {
+    RecordWriter writer = new RecordWriter(8 + 8 * response.getResultsCount()).writeByte(MARKER);
+    write(response, writer);
+    response.getResultsList().forEach(result -> write(result, writer));
     return writer.toArray();
   }
 
   public static CommandResult decode(byte[] stored) {
     RecordReader reader = new RecordReader(stored);
     reader.readByte();
-    CommandResult.Builder answer = read(reader);
+    CommandResult.Builder response = read(reader);
     while (!reader.atEnd()) {
-      answer.addResults(read(reader));
+      response.addResults(read(reader));
     }
-    return answer.build();
+    return response.build();
   }
 
   private static void write(CommandResult result, RecordWriter writer) {
@@ -78,7 +78,7 @@ public final class TxnAnswer {
         (result.getExisted() ? EXISTED : 0)
             | (result.getNumber() != 0 ? NUMBER : 0)
             | (result.hasFailedOp() ? FAILED_OP : 0)
-            | (hasChange ? CHANGE : 0)
+            | (hasChange ? CHANGE_REVISION : 0)
             | (result.hasValue() ? VALUE : 0)
             | (result.getResultsOmitted() ? RESULTS_OMITTED : 0)
             | (result.getMessage().isEmpty() ? 0 : MESSAGE)
@@ -120,7 +120,7 @@ public final class TxnAnswer {
     if ((flags & FAILED_OP) != 0) {
       result.setFailedOp(reader.readInt());
     }
-    if ((flags & CHANGE) != 0) {
+    if ((flags & CHANGE_REVISION) != 0) {
       result.setChangeRevision(reader.readNumber()).setExpiresInMillis(reader.readNumber());
     }
     if ((flags & VALUE) != 0) {

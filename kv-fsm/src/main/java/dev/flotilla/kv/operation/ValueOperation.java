@@ -23,11 +23,11 @@ enum ValueOperation implements KeyOperation {
     }
 
     @Override
-    public @Nullable String problem(Command command) {
-      long restored = command.getPut().getRestoredRevision();
-      return restored < 0 || restored > MAX_RESTORED_REVISION
+    public @Nullable String validate(Command command) {
+      long restoredRevision = command.getPut().getRestoredRevision();
+      return restoredRevision < 0 || restoredRevision > MAX_RESTORED_REVISION
           ? "the revision is out of range"
-          : problemOfType(command.getPut());
+          : validateTypeAndEdits(command.getPut());
     }
 
     @Override
@@ -54,7 +54,7 @@ enum ValueOperation implements KeyOperation {
       if (put.getKeepTtl()) {
         fingerprint.add(true);
       }
-      if (put.getTypeValue() != 0 || put.getExpiresAtMillis() != 0 || namesParts(put)) {
+      if (put.getTypeValue() != 0 || put.getExpiresAtMillis() != 0 || usesParts(put)) {
         fingerprint.add(put.getTypeValue()).add(put.getExpiresAtMillis()).add(put.getKeepParts());
         put.getEditsList().forEach(edit -> addEdit(edit, fingerprint));
       }
@@ -63,7 +63,7 @@ enum ValueOperation implements KeyOperation {
     @Override
     public Evaluation evaluate(Command command, KeyState key) {
       Put put = command.getPut();
-      if (!key.meets(put.getCondition())) {
+      if (!key.satisfies(put.getCondition())) {
         return Evaluation.unchanged(key, Code.CONDITION_FAILED, 0);
       }
       DataRecord current = key.live();
@@ -72,7 +72,7 @@ enum ValueOperation implements KeyOperation {
       }
       long expiresAtMillis =
           put.getKeepTtl() && current != null
-              ? current.ownExpiryMillis()
+              ? current.keyExpiryMillis()
               : key.expiresAt(put.getTtlMillis(), put.getExpiresAtMillis());
       DataRecord record =
           key.withValue(
@@ -117,16 +117,16 @@ enum ValueOperation implements KeyOperation {
    */
   private static final long MAX_RESTORED_REVISION = (1L << 53) - 1;
 
-  private static boolean namesParts(Put put) {
+  private static boolean usesParts(Put put) {
     return put.getKeepParts() || put.getEditsCount() > 0;
   }
 
-  private static @Nullable String problemOfType(Put put) {
+  private static @Nullable String validateTypeAndEdits(Put put) {
     if (put.getType() == ValueType.UNRECOGNIZED) {
       return "this version does not know the type";
     }
     if (put.getType() == ValueType.VALUE_TYPE_STRING) {
-      return namesParts(put) ? "a string has no parts" : null;
+      return usesParts(put) ? "a string has no parts" : null;
     }
     for (PartEdit edit : put.getEditsList()) {
       int kinds =

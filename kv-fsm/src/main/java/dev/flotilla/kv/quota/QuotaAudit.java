@@ -20,7 +20,7 @@ import java.util.Objects;
  * (way of counting sizes). Slow.
  */
 public final class QuotaAudit {
-  private record Place(int slot, int quota) {}
+  private record SlotQuota(int slot, int quota) {}
 
   private record Count(long bytes, long keys) {
     static final Count NONE = new Count(0, 0);
@@ -35,47 +35,47 @@ public final class QuotaAudit {
   /**
    * Returns a description of each counter that is wrong. All writes must have reached the engine.
    */
-  public static List<String> wrongCounts(KvEngine engine, QuotaLedger ledger, QuotaGroup group) {
+  public static List<String> findMismatches(KvEngine engine, QuotaLedger ledger, QuotaGroup group) {
     if (ledger.rulesRecord().length == 0) {
       return List.of();
     }
     return ledger.measures().stream()
-        .flatMap(measure -> wrongCounts(engine, ledger, group, measure).stream())
+        .flatMap(measure -> findMismatches(engine, ledger, group, measure).stream())
         .toList();
   }
 
-  private static List<String> wrongCounts(
+  private static List<String> findMismatches(
       KvEngine engine, QuotaLedger ledger, QuotaGroup group, QuotaMeasure measure) {
-    List<CountedQuota> quotas =
-        ledger.all().stream().filter(quota -> quota.tally(measure) != null).toList();
-    Map<Place, Count> walked = new LinkedHashMap<>();
+    List<QuotaState> quotas =
+        ledger.all().stream().filter(quota -> quota.counter(measure) != null).toList();
+    Map<SlotQuota, Count> scanned = new LinkedHashMap<>();
     Map<Integer, Count> sums = new LinkedHashMap<>();
     engine.scan(
         KeyCodec.slot(0),
         RecordKeys.allocate(Slots.COUNT, 0),
         (key, value) -> {
-          for (CountedQuota quota : quotas) {
-            Tally tally = Objects.requireNonNull(quota.tally(measure));
+          for (QuotaState quota : quotas) {
+            UsageCounter counter = Objects.requireNonNull(quota.counter(measure));
             if (RecordKind.of(key).countedKeys() > 0
                 && KeyCodec.userKey(key).startsWith(quota.prefix)
-                && isPassed(tally, KeyCodec.userKey(key))
-                && tally.includes(DataRecord.parse(value))) {
-              long bytes = tally.bytesOf(key, DataRecord.parse(value));
+                && isCounted(counter, KeyCodec.userKey(key))
+                && counter.includes(DataRecord.parse(value))) {
+              long bytes = counter.bytesOf(key, DataRecord.parse(value));
               int slot = KeyCodec.slotOf(key);
-              walked.merge(new Place(slot, quota.id), new Count(bytes, 1), Count::plus);
+              scanned.merge(new SlotQuota(slot, quota.id), new Count(bytes, 1), Count::plus);
               sums.merge(
                   quota.id, group.owns(slot) ? new Count(bytes, 1) : Count.NONE, Count::plus);
             }
           }
           return !quotas.isEmpty();
         });
-    List<String> wrong = new ArrayList<>();
-    for (CountedQuota quota : quotas) {
-      Tally tally = Objects.requireNonNull(quota.tally(measure));
-      Count counted = new Count(tally.bytes, tally.keys);
+    List<String> mismatches = new ArrayList<>();
+    for (QuotaState quota : quotas) {
+      UsageCounter counter = Objects.requireNonNull(quota.counter(measure));
+      Count counted = new Count(counter.bytes, counter.keys);
       Count found = sums.getOrDefault(quota.id, Count.NONE);
       if (!counted.equals(found)) {
-        wrong.add(quota.prefix.toStringUtf8() + " has " + found + ", not " + counted);
+        mismatches.add(quota.prefix.toStringUtf8() + " has " + found + ", not " + counted);
       }
     }
     ledger
@@ -83,18 +83,19 @@ public final class QuotaAudit {
         .forEach(
             _ -> true,
             (slot, quota, bytes, keys) -> {
-              Place place = new Place(slot, quota);
-              Count found = Objects.requireNonNullElse(walked.remove(place), Count.NONE);
+              SlotQuota slotQuota = new SlotQuota(slot, quota);
+              Count found = Objects.requireNonNullElse(scanned.remove(slotQuota), Count.NONE);
               if (!found.equals(new Count(bytes, keys))) {
-                wrong.add(place + " has " + found + ", not " + new Count(bytes, keys));
+                mismatches.add(slotQuota + " has " + found + ", not " + new Count(bytes, keys));
               }
             });
-    walked.forEach((place, found) -> wrong.add(place + " has " + found + ", and no count"));
-    return wrong;
+    scanned.forEach(
+        (slotQuota, found) -> mismatches.add(slotQuota + " has " + found + ", and no count"));
+    return mismatches;
   }
 
-  private static boolean isPassed(Tally tally, ByteString name) {
-    byte[] next = tally.uncounted;
+  private static boolean isCounted(UsageCounter counter, ByteString name) {
+    byte[] next = counter.scanCursor;
     return next == null || Arrays.compareUnsigned(name.toByteArray(), next) < 0;
   }
 }

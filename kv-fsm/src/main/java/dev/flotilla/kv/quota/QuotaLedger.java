@@ -35,18 +35,18 @@ import org.jspecify.annotations.Nullable;
  * (keys with a TTL). The ledger does no work while there are no quotas.
  */
 public final class QuotaLedger implements KeyListener {
-  private static final CountedQuota[] NONE = {};
+  private static final QuotaState[] NONE = {};
   private static final byte[] NO_RULES = {};
 
   private final ReplicatedState state;
   private final QuotaGroup group;
   private final Map<QuotaMeasure, SlotCounts> counts = new EnumMap<>(QuotaMeasure.class);
-  private final LastUses uses;
+  private final AccessTimeTable accessTimes;
 
   /** The quotas, sorted by prefix. */
-  private CountedQuota[] quotas = NONE;
+  private QuotaState[] quotas = NONE;
 
-  private final @Nullable CountedQuota[] byId = new CountedQuota[QuotaLimits.MAX_QUOTAS];
+  private final @Nullable QuotaState[] byId = new QuotaState[QuotaLimits.MAX_QUOTAS];
 
   /** The metadata group's revision at which the rules were read. */
   private long revision;
@@ -68,38 +68,38 @@ public final class QuotaLedger implements KeyListener {
         QuotaMeasure.QUOTA_MEASURE_EXACT, new SlotCounts(state, KeyCodec.QUOTA_EXACT_COUNTS));
     counts.put(
         QuotaMeasure.QUOTA_MEASURE_VOLATILE, new SlotCounts(state, KeyCodec.QUOTA_VOLATILE_COUNTS));
-    uses = new LastUses(memoryBytes);
+    accessTimes = new AccessTimeTable(memoryBytes);
   }
 
   /** Loads the quotas and their usage. Must be called after the slot table has been loaded. */
   public void load() {
-    uses.setActive(false);
+    accessTimes.setActive(false);
     byte[] record = state.get(KeyCodec.QUOTA_RULES);
-    List<CountedQuota> stored = new ArrayList<>();
+    List<QuotaState> stored = new ArrayList<>();
     revision = 0;
     if (record != null) {
       RecordReader reader = new RecordReader(record, RecordFormat.VERSION);
       revision = reader.readNumber();
       while (!reader.atEnd()) {
-        CountedQuota quota =
-            new CountedQuota(reader.readByte(), ByteString.copyFrom(reader.readBytes()));
+        QuotaState quota =
+            new QuotaState(reader.readByte(), ByteString.copyFrom(reader.readBytes()));
         quota.setFlags(reader.readByte());
         quota.fullUntilMillis = reader.readNumber();
         quota.loadProgress(state);
         stored.add(quota);
       }
     }
-    adopt(stored, record == null ? NO_RULES : record);
+    installQuotas(stored, record == null ? NO_RULES : record);
     reassign(_ -> false, group::owns);
   }
 
-  private void adopt(List<CountedQuota> next, byte[] record) {
+  private void installQuotas(List<QuotaState> next, byte[] record) {
     quotas = next.toArray(NONE);
     rulesRecord = record;
     Arrays.fill(byId, null);
     next.forEach(quota -> byId[quota.id] = quota);
     latestFullMillis = next.stream().mapToLong(quota -> quota.fullUntilMillis).max().orElse(0);
-    uses.setActive(next.stream().anyMatch(quota -> quota.rule.getEvicts()));
+    accessTimes.setActive(next.stream().anyMatch(quota -> quota.rule.getEvicts()));
   }
 
   /**
@@ -111,7 +111,7 @@ public final class QuotaLedger implements KeyListener {
   }
 
   /** Replaces the quota rules, unless the new rules are outdated or invalid. */
-  void set(SetQuotas command) {
+  void setRules(SetQuotas command) {
     if (command.getRevision() < revision || !areValid(command.getRulesList())) {
       return;
     }
@@ -120,23 +120,23 @@ public final class QuotaLedger implements KeyListener {
     Arrays.stream(quotas).filter(quota -> !wanted.contains(quota.prefix)).forEach(this::remove);
     RecordWriter writer = new RecordWriter(64).writeByte(RecordFormat.VERSION);
     writer.writeNumber(revision);
-    List<CountedQuota> next = new ArrayList<>();
+    List<QuotaState> next = new ArrayList<>();
     for (QuotaRule rule : command.getRulesList()) {
-      CountedQuota known = named(rule.getPrefix());
-      CountedQuota quota = known == null ? create(rule.getPrefix()) : known;
+      QuotaState known = findByPrefix(rule.getPrefix());
+      QuotaState quota = known == null ? create(rule.getPrefix()) : known;
       if (!rule.getEvicts() || (rule.getOnlyVolatile() && !quota.rule.getOnlyVolatile())) {
-        uses.forgetAll(quota.id);
+        accessTimes.removeAll(quota.id);
       }
-      int flags = CountedQuota.flagsOf(rule);
+      int flags = QuotaState.flagsOf(rule);
       quota.setFlags(flags);
-      keepTallies(quota, quota.neededMeasures());
+      syncCounters(quota, quota.neededMeasures());
       long fullMillis = Math.clamp(rule.getFullMillis(), 0, RecordFormat.MAX_TTL_MILLIS);
       quota.fullUntilMillis = fullMillis == 0 ? 0 : state.clockMillis() + fullMillis;
       writer.writeByte(quota.id).writeNumber(quota.prefix.size()).writeBytes(quota.prefix);
       writer.writeByte(flags).writeNumber(quota.fullUntilMillis);
       next.add(quota);
     }
-    adopt(next, writer.toArray());
+    installQuotas(next, writer.toArray());
     state.staged().put(KeyCodec.QUOTA_RULES, rulesRecord);
   }
 
@@ -152,17 +152,17 @@ public final class QuotaLedger implements KeyListener {
         && rules.stream().map(QuotaRule::getPrefix).allMatch(QuotaLimits::isValidPrefix);
   }
 
-  private CountedQuota create(ByteString prefix) {
-    CountedQuota quota = new CountedQuota(Arrays.asList(byId).indexOf(null), prefix);
+  private QuotaState create(ByteString prefix) {
+    QuotaState quota = new QuotaState(Arrays.asList(byId).indexOf(null), prefix);
     byId[quota.id] = quota;
     quota.saveProgress(state);
     return quota;
   }
 
-  private void remove(CountedQuota quota) {
+  private void remove(QuotaState quota) {
     byId[quota.id] = null;
-    keepTallies(quota, EnumSet.noneOf(QuotaMeasure.class));
-    uses.forgetAll(quota.id);
+    syncCounters(quota, EnumSet.noneOf(QuotaMeasure.class));
+    accessTimes.removeAll(quota.id);
     state.staged().delete(quota.progressKey());
   }
 
@@ -170,29 +170,29 @@ public final class QuotaLedger implements KeyListener {
    * Deletes the quota's counters for all other measures, and starts a scan for each missing
    * counter.
    */
-  private void keepTallies(CountedQuota quota, Set<QuotaMeasure> measures) {
-    for (Tally tally : List.copyOf(quota.tallies)) {
-      if (!measures.contains(tally.measure)) {
-        quota.tallies.remove(tally);
-        countsBy(tally.measure).remove(quota.id);
-        tally.uncounted = null;
-        quota.saveWalk(state, tally);
+  private void syncCounters(QuotaState quota, Set<QuotaMeasure> measures) {
+    for (UsageCounter counter : List.copyOf(quota.counters)) {
+      if (!measures.contains(counter.measure)) {
+        quota.counters.remove(counter);
+        countsBy(counter.measure).remove(quota.id);
+        counter.scanCursor = null;
+        quota.saveScanPosition(state, counter);
       }
     }
     for (QuotaMeasure measure : measures) {
-      if (quota.tally(measure) == null) {
-        Tally tally = new Tally(measure, quota.prefixBytes);
-        quota.tallies.add(tally);
-        quota.saveWalk(state, tally);
+      if (quota.counter(measure) == null) {
+        UsageCounter counter = new UsageCounter(measure, quota.prefixBytes);
+        quota.counters.add(counter);
+        quota.saveScanPosition(state, counter);
       }
     }
     // A restarted replica must initialize the counters in the same order as the other replicas.
-    quota.tallies.sort(Comparator.comparing(tally -> tally.measure));
+    quota.counters.sort(Comparator.comparing(counter -> counter.measure));
   }
 
   // ---- lookup ----
 
-  List<CountedQuota> all() {
+  List<QuotaState> all() {
     return Arrays.asList(quotas);
   }
 
@@ -200,12 +200,12 @@ public final class QuotaLedger implements KeyListener {
     return quotas.length;
   }
 
-  CountedQuota get(int index) {
+  QuotaState get(int index) {
     return quotas[index];
   }
 
-  @Nullable CountedQuota named(ByteString prefix) {
-    CountedQuota quota = over(prefix.toByteArray(), 0);
+  @Nullable QuotaState findByPrefix(ByteString prefix) {
+    QuotaState quota = findCovering(prefix.toByteArray(), 0);
     return quota != null && quota.prefix.size() == prefix.size() ? quota : null;
   }
 
@@ -213,7 +213,7 @@ public final class QuotaLedger implements KeyListener {
    * Returns the quota that covers the user key starting at {@code offset}, or null if there is
    * none.
    */
-  @Nullable CountedQuota over(byte[] key, int offset) {
+  @Nullable QuotaState findCovering(byte[] key, int offset) {
     int low = 0;
     int high = quotas.length - 1;
     while (low <= high) {
@@ -241,62 +241,62 @@ public final class QuotaLedger implements KeyListener {
     return Objects.requireNonNull(counts.get(measure));
   }
 
-  LastUses uses() {
-    return uses;
+  AccessTimeTable accessTimes() {
+    return accessTimes;
   }
 
   // ---- counting ----
 
   @Override
-  public void replacing(byte[] key, @Nullable DataRecord before, @Nullable DataRecord after) {
-    CountedQuota quota = over(key, KeyCodec.HEAD_BYTES);
+  public void beforeReplace(byte[] key, @Nullable DataRecord before, @Nullable DataRecord after) {
+    QuotaState quota = findCovering(key, KeyCodec.PREFIX_BYTES);
     if (quota == null) {
       return;
     }
-    for (Tally tally : quota.tallies) {
-      if (tally.hasPassed(key)) {
-        count(quota, tally, key, before, after);
+    for (UsageCounter counter : quota.counters) {
+      if (counter.hasScanned(key)) {
+        count(quota, counter, key, before, after);
       }
     }
     if (after != null && quota.mayEvict(after)) {
-      uses.add(KeyHash.of(KeyCodec.userKey(key)), quota.id);
+      accessTimes.recordAccess(KeyHash.of(KeyCodec.userKey(key)), quota.id);
     } else if (quota.rule.getEvicts()) {
-      uses.forget(KeyHash.of(KeyCodec.userKey(key)));
+      accessTimes.remove(KeyHash.of(KeyCodec.userKey(key)));
     }
   }
 
   void count(
-      CountedQuota quota,
-      Tally tally,
+      QuotaState quota,
+      UsageCounter counter,
       byte[] key,
       @Nullable DataRecord before,
       @Nullable DataRecord after) {
-    long bytes = tally.bytesOf(key, after) - tally.bytesOf(key, before);
-    int keys = tally.keysOf(after) - tally.keysOf(before);
+    long bytes = counter.bytesOf(key, after) - counter.bytesOf(key, before);
+    int keys = counter.keysOf(after) - counter.keysOf(before);
     if (bytes == 0 && keys == 0) {
       return;
     }
     int slot = KeyCodec.slotOf(key);
-    countsBy(tally.measure).add(slot, quota.id, bytes, keys);
+    countsBy(counter.measure).add(slot, quota.id, bytes, keys);
     if (group.owns(slot)) {
-      tally.bytes += bytes;
-      tally.keys += keys;
+      counter.bytes += bytes;
+      counter.keys += keys;
     }
   }
 
   /** Adjusts the usage totals after a change of the slots that the group owns. */
-  public void reassign(IntPredicate owned, IntPredicate owns) {
+  public void reassign(IntPredicate ownedBefore, IntPredicate ownedAfter) {
 
     for (QuotaMeasure measure : measuresInUse()) {
       countsBy(measure)
           .forEach(
-              slot -> owned.test(slot) != owns.test(slot),
+              slot -> ownedBefore.test(slot) != ownedAfter.test(slot),
               (slot, id, bytes, keys) -> {
-                Tally tally =
-                    Objects.requireNonNull(Objects.requireNonNull(byId[id]).tally(measure));
-                int sign = owns.test(slot) ? 1 : -1;
-                tally.bytes += sign * bytes;
-                tally.keys += sign * keys;
+                UsageCounter counter =
+                    Objects.requireNonNull(Objects.requireNonNull(byId[id]).counter(measure));
+                int sign = ownedAfter.test(slot) ? 1 : -1;
+                counter.bytes += sign * bytes;
+                counter.keys += sign * keys;
               });
     }
   }
@@ -313,21 +313,21 @@ public final class QuotaLedger implements KeyListener {
    * Returns whether reads must be recorded, because a quota has eviction enabled. May be called
    * from any thread.
    */
-  public boolean followsReads() {
-    return uses.isActive();
+  public boolean tracksReads() {
+    return accessTimes.isActive();
   }
 
   /** Records that a client has read an existing key. */
-  public void noteRead(ByteString name, DataRecord record) {
-    CountedQuota quota = followsReads() ? over(name.toByteArray(), 0) : null;
+  public void recordRead(ByteString name, DataRecord record) {
+    QuotaState quota = tracksReads() ? findCovering(name.toByteArray(), 0) : null;
     if (quota != null && quota.mayEvict(record)) {
-      uses.add(KeyHash.of(name), quota.id);
+      accessTimes.recordAccess(KeyHash.of(name), quota.id);
     }
   }
 
   /** Records that a balancer has served the key with this {@link KeyHash} from its cache. */
-  public void noteServed(long hash) {
-    uses.renew(hash);
+  public void recordCachedRead(long hash) {
+    accessTimes.refreshIfPresent(hash);
   }
 
   // ---- enforcement ----
@@ -342,13 +342,13 @@ public final class QuotaLedger implements KeyListener {
    * (at 1.5 times its limit) disregards the sender's check if that allowed growth because of a
    * removal.
    */
-  public @Nullable QuotaRule judging(Command write, byte[] key) {
-    CountedQuota quota = isAnyFull() ? over(key, KeyCodec.HEAD_BYTES) : null;
+  public @Nullable QuotaRule fullQuotaFor(Command write, byte[] key) {
+    QuotaState quota = isAnyFull() ? findCovering(key, KeyCodec.PREFIX_BYTES) : null;
     if (quota == null || state.clockMillis() >= quota.fullUntilMillis) {
       return null;
     }
-    boolean overrules = write.getReliesOnRemoval() && quota.rule.getOverfull();
-    return write.getPassesQuota() && !overrules ? null : quota.rule;
+    boolean ignoresSenderCheck = write.getReliesOnRemoval() && quota.rule.getOverfull();
+    return write.getPassesQuota() && !ignoresSenderCheck ? null : quota.rule;
   }
 
   /**
@@ -361,14 +361,14 @@ public final class QuotaLedger implements KeyListener {
   }
 
   /** Counts the final response to a write if it is a quota rejection. */
-  public void countIfRefusal(CommandResult answer) {
-    if (QuotaLimits.isRefusal(answer)) {
-      countRefusals(QuotaLimits.prefixIn(answer.getMessage()), 1);
+  public void countIfRefusal(CommandResult response) {
+    if (QuotaLimits.isRefusal(response)) {
+      countRefusals(QuotaLimits.prefixIn(response.getMessage()), 1);
     }
   }
 
   public void countRefusals(ByteString prefix, int writes) {
-    CountedQuota quota = named(prefix);
+    QuotaState quota = findByPrefix(prefix);
     if (quota != null && writes > 0) {
       quota.refusedWrites += writes;
       quota.saveProgress(state);

@@ -42,9 +42,9 @@ public final class QuotaSteps {
    * The maximum number of keys per scan step. Each key costs a read, so a step delays clients about
    * as long as a write batch does.
    */
-  private static final int WALK_KEYS = 256;
+  private static final int MAX_SCAN_KEYS = 256;
 
-  private static final int WALK_BYTES = 4 << 20;
+  private static final int MAX_SCAN_BYTES = 4 << 20;
 
   /**
    * Executes a write in the same way as a client's write. The key must be served by this group and
@@ -89,8 +89,8 @@ public final class QuotaSteps {
   public QuotaResult execute(QuotaCommand command) {
     QuotaResult.Builder result = QuotaResult.newBuilder().setEpoch(group.epoch());
     switch (command.getStepCase()) {
-      case SET -> ledger.set(command.getSet());
-      case COUNT -> walk();
+      case SET -> ledger.setRules(command.getSet());
+      case COUNT -> runScanStep();
       case EVICT -> evict(command.getEvict(), result);
       case STEP_NOT_SET -> throw new IllegalArgumentException("no step");
     }
@@ -100,57 +100,59 @@ public final class QuotaSteps {
   // ---- initial scan ----
 
   /** Returns the command for the next scan step, or null if all counters are initialized. */
-  public byte @Nullable [] nextWalkStep() {
-    if (nextWalk() == null) {
+  public byte @Nullable [] nextScanStep() {
+    if (nextScan() == null) {
       return null;
     }
     CountKeys.Builder step = CountKeys.newBuilder().setAfterIndex(state.applied().index());
     return QuotaCommand.newBuilder().setCount(step).build().toByteArray();
   }
 
-  private record Walk(CountedQuota quota, Tally tally) {}
+  private record PendingScan(QuotaState quota, UsageCounter counter) {}
 
   /**
    * Returns the next counter to initialize, or null. Counters needed for enforcement come first, so
    * that recounting one quota with a new measure delays no other quota.
    */
-  private @Nullable Walk nextWalk() {
-    Walk recount = null;
+  private @Nullable PendingScan nextScan() {
+    PendingScan recount = null;
     for (int i = 0; i < ledger.size(); i++) {
-      CountedQuota quota = ledger.get(i);
-      for (Tally tally : quota.tallies) {
-        if (tally.isComplete()) {
+      QuotaState quota = ledger.get(i);
+      for (UsageCounter counter : quota.counters) {
+        if (counter.isComplete()) {
           continue;
         }
         if (quota.isCounting()) {
-          return new Walk(quota, tally);
+          return new PendingScan(quota, counter);
         }
-        recount = recount == null ? new Walk(quota, tally) : recount;
+        recount = recount == null ? new PendingScan(quota, counter) : recount;
       }
     }
     return recount;
   }
 
-  private void walk() {
-    if (!(nextWalk() instanceof Walk(CountedQuota quota, Tally tally))) {
+  private void runScanStep() {
+    if (!(nextScan() instanceof PendingScan(QuotaState quota, UsageCounter counter))) {
       return;
     }
     List<ByteString> names = new ArrayList<>();
     state.scanArea(
-        KeyCodec.ordered(ByteString.copyFrom(Objects.requireNonNull(tally.uncounted))),
+        KeyCodec.ordered(ByteString.copyFrom(Objects.requireNonNull(counter.scanCursor))),
         quota.indexEnd(),
-        (key, _) -> names.add(KeyCodec.orderedKey(key)) && names.size() <= WALK_KEYS);
+        (key, _) -> names.add(KeyCodec.userKeyOfOrdered(key)) && names.size() <= MAX_SCAN_KEYS);
     int next = 0;
     // The byte limit includes large values that did not have to be loaded, because all replicas
     // must stop at the same key.
-    for (long bytes = 0; next < Math.min(names.size(), WALK_KEYS) && bytes < WALK_BYTES; next++) {
+    for (long bytes = 0;
+        next < Math.min(names.size(), MAX_SCAN_KEYS) && bytes < MAX_SCAN_BYTES;
+        next++) {
       byte[] key = KeyCodec.data(names.get(next));
       DataRecord record = Objects.requireNonNull(records.data(key));
-      ledger.count(quota, tally, key, null, record);
+      ledger.count(quota, counter, key, null, record);
       bytes += record.valueBytes();
     }
-    tally.uncounted = next < names.size() ? names.get(next).toByteArray() : null;
-    quota.saveWalk(state, tally);
+    counter.scanCursor = next < names.size() ? names.get(next).toByteArray() : null;
+    quota.saveScanPosition(state, counter);
   }
 
   // ---- eviction ----
@@ -158,31 +160,31 @@ public final class QuotaSteps {
   /**
    * Returns the goal's quota if the goal is still valid and usage exceeds it, and null otherwise.
    */
-  private @Nullable CountedQuota above(EvictionGoal goal) {
-    CountedQuota quota = ledger.named(goal.getPrefix());
+  private @Nullable QuotaState quotaAboveGoal(EvictionGoal goal) {
+    QuotaState quota = ledger.findByPrefix(goal.getPrefix());
     return quota != null
             && quota.rule.getEvicts()
             && !quota.isCounting()
-            && goal.getMeasure() == quota.evictable().measure
+            && goal.getMeasure() == quota.evictableCounter().measure
             && goal.getEpoch() == group.epoch()
-            && quota.evictable().bytes > Math.max(0, goal.getBytes())
+            && quota.evictableCounter().bytes > Math.max(0, goal.getBytes())
         ? quota
         : null;
   }
 
   private void evict(Evict evict, QuotaResult.Builder result) {
-    CountedQuota quota = above(evict.getGoal());
+    QuotaState quota = quotaAboveGoal(evict.getGoal());
     if (quota == null) {
       return;
     }
     for (Victim victim : evict.getVictimsList()) {
-      boolean isWanted = quota.evictable().bytes > evict.getGoal().getBytes();
-      long revision = isWanted && victim.getKey().startsWith(quota.prefix) ? delete(victim) : 0;
+      boolean isAboveGoal = quota.evictableCounter().bytes > evict.getGoal().getBytes();
+      long revision = isAboveGoal && victim.getKey().startsWith(quota.prefix) ? delete(victim) : 0;
       quota.evictedKeys += revision == 0 ? 0 : 1;
       result.addDeletes(revision);
     }
     quota.saveProgress(state);
-    result.setMore(quota.evictable().bytes > evict.getGoal().getBytes());
+    result.setMore(quota.evictableCounter().bytes > evict.getGoal().getBytes());
   }
 
   /**
@@ -192,7 +194,7 @@ public final class QuotaSteps {
    */
   private long delete(Victim victim) {
     int slot = Slots.of(victim.getKey());
-    if (!group.serves(slot) || records.locks().on(slot, victim.getKey()) != null) {
+    if (!group.serves(slot) || records.locks().findLock(slot, victim.getKey()) != null) {
       return 0;
     }
     Delete.Builder delete =
@@ -208,35 +210,35 @@ public final class QuotaSteps {
   /**
    * Executes a quota query, or returns null if the bytes are not a permitted quota query.
    *
-   * @param isOwn whether the query comes from a node. Only nodes may search for victims, because a
-   *     search advances the eviction cursor
+   * @param fromNode whether the query comes from a node. Only nodes may search for victims, because
+   *     a search advances the eviction cursor
    */
-  public @Nullable QuotaResult answer(byte[] bytes, boolean isOwn, long nowMillis) {
+  public @Nullable QuotaResult query(byte[] bytes, boolean fromNode, long nowMillis) {
     QuotaQuery query = Messages.parse(QuotaQuery.parser(), bytes);
-    if (query == null || !(query.hasUse() || (query.hasFind() && isOwn))) {
+    if (query == null || !(query.hasUse() || (query.hasFind() && fromNode))) {
       return null;
     }
     QuotaResult.Builder result = QuotaResult.newBuilder().setEpoch(group.epoch());
-    CountedQuota quota = query.hasFind() ? above(query.getFind().getGoal()) : null;
+    QuotaState quota = query.hasFind() ? quotaAboveGoal(query.getFind().getGoal()) : null;
     if (query.hasUse()) {
-      addUses(nowMillis, result);
+      addUsage(nowMillis, result);
     } else if (quota != null) {
       FindVictims find = query.getFind();
       long excess =
-          new ServedCounts(ledger, group, quota.evictable().measure).bytes(quota)
+          new ServedCounts(ledger, group, quota.evictableCounter().measure).bytes(quota)
               - find.getGoal().getBytes();
       if (excess > 0) {
-        new VictimSearch(engine, group, records, ledger.uses(), quota, find, excess)
+        new VictimSearch(engine, group, records, ledger.accessTimes(), quota, find, excess)
             .run(nowMillis, result);
       }
     }
     return result.build();
   }
 
-  private void addUses(long nowMillis, QuotaResult.Builder result) {
+  private void addUsage(long nowMillis, QuotaResult.Builder result) {
     Map<QuotaMeasure, ServedCounts> served = new EnumMap<>(QuotaMeasure.class);
-    for (CountedQuota quota : ledger.all()) {
-      QuotaUse.Builder use =
+    for (QuotaState quota : ledger.all()) {
+      QuotaUse.Builder usage =
           result
               .addUsesBuilder()
               .setRule(
@@ -245,18 +247,18 @@ public final class QuotaSteps {
               .setCounting(quota.isCounting())
               .setEvictedKeys(quota.evictedKeys)
               .setRefusedWrites(quota.refusedWrites);
-      for (Tally tally : quota.tallies) {
+      for (UsageCounter counter : quota.counters) {
         ServedCounts counts =
             served.computeIfAbsent(
-                tally.measure, measure -> new ServedCounts(ledger, group, measure));
-        if (tally.measure == quota.enforced().measure) {
-          use.setBytes(counts.bytes(quota)).setKeys(counts.keys(quota));
+                counter.measure, measure -> new ServedCounts(ledger, group, measure));
+        if (counter.measure == quota.enforcedCounter().measure) {
+          usage.setBytes(counts.bytes(quota)).setKeys(counts.keys(quota));
         }
-        if (tally.isComplete() && tally.measure == QuotaMeasure.QUOTA_MEASURE_EXACT) {
-          use.setExactBytes(counts.bytes(quota));
+        if (counter.isComplete() && counter.measure == QuotaMeasure.QUOTA_MEASURE_EXACT) {
+          usage.setExactBytes(counts.bytes(quota));
         }
-        if (tally.isComplete() && tally.measure == QuotaMeasure.QUOTA_MEASURE_VOLATILE) {
-          use.setVolatileBytes(counts.bytes(quota));
+        if (counter.isComplete() && counter.measure == QuotaMeasure.QUOTA_MEASURE_VOLATILE) {
+          usage.setVolatileBytes(counts.bytes(quota));
         }
       }
     }

@@ -26,11 +26,11 @@ final class ServedCounts {
             });
   }
 
-  long bytes(CountedQuota quota) {
-    return Objects.requireNonNull(quota.tally(measure)).bytes - frozenBytes[quota.id];
+  long bytes(QuotaState quota) {
+    return Objects.requireNonNull(quota.counter(measure)).bytes - frozenBytes[quota.id];
   }
 
-  long keys(CountedQuota quota) {
-    return Objects.requireNonNull(quota.tally(measure)).keys - frozenKeys[quota.id];
+  long keys(QuotaState quota) {
+    return Objects.requireNonNull(quota.counter(measure)).keys - frozenKeys[quota.id];
   }
 }

@@ -20,18 +20,18 @@ final class SlotCounts {
   }
 
   private final ReplicatedState state;
-  private final byte[] head;
+  private final byte[] keyPrefix;
 
-  SlotCounts(ReplicatedState state, byte[] head) {
+  SlotCounts(ReplicatedState state, byte[] keyPrefix) {
     this.state = state;
-    this.head = head;
+    this.keyPrefix = keyPrefix;
   }
 
-  void add(int slot, int quota, long moreBytes, long moreKeys) {
+  void add(int slot, int quota, long bytesDelta, long keysDelta) {
     byte[] key = key(slot, quota);
     byte[] before = state.get(key);
-    long bytes = moreBytes;
-    long keys = moreKeys;
+    long bytes = bytesDelta;
+    long keys = keysDelta;
     if (before != null) {
       RecordReader reader = new RecordReader(before, RecordFormat.VERSION);
       bytes += reader.readNumber();
@@ -77,16 +77,16 @@ final class SlotCounts {
 
   private boolean visit(byte[] key, byte[] value, Visitor visitor) {
     RecordReader reader = new RecordReader(value, RecordFormat.VERSION);
-    int slot = ByteBuffer.wrap(key).getShort(head.length);
+    int slot = ByteBuffer.wrap(key).getShort(keyPrefix.length);
     visitor.visit(slot, key[key.length - 1] & 0xFF, reader.readNumber(), reader.readNumber());
     return true;
   }
 
   private byte[] key(int slot, int quota) {
-    byte[] key = Arrays.copyOf(head, head.length + 3);
-    key[head.length] = (byte) (slot >>> 8);
-    key[head.length + 1] = (byte) slot;
-    key[head.length + 2] = (byte) quota;
+    byte[] key = Arrays.copyOf(keyPrefix, keyPrefix.length + 3);
+    key[keyPrefix.length] = (byte) (slot >>> 8);
+    key[keyPrefix.length + 1] = (byte) slot;
+    key[keyPrefix.length + 2] = (byte) quota;
     return key;
   }
 }

@@ -32,7 +32,7 @@ final class VictimSearch {
   private static final double OLDEST_SHARE = 1.0 / 8;
 
   /** Among keys without a known access time, the search reads at most four per victim. */
-  private static final double MIN_TAKEN_SHARE = 1.0 / 4;
+  private static final double MIN_SELECTED_SHARE = 1.0 / 4;
 
   /**
    * If a smaller fraction of the evictable keys has no known access time, finding them is not worth
@@ -41,7 +41,7 @@ final class VictimSearch {
   private static final double NEGLIGIBLE_SHARE = 1.0 / 64;
 
   private static final int SAMPLES = 512;
-  private static final int NAMES_PER_KEY = 16;
+  private static final int SCANNED_NAMES_PER_VICTIM = 16;
   private static final int MAX_NAME_BYTES = 256 << 10;
   private static final int MAX_READ_BYTES = 8 << 20;
 
@@ -59,9 +59,9 @@ final class VictimSearch {
   private final KvEngine engine;
   private final QuotaGroup group;
   private final RecordStore records;
-  private final LastUses uses;
-  private final CountedQuota quota;
-  private final Tally evictable;
+  private final AccessTimeTable accessTimes;
+  private final QuotaState quota;
+  private final UsageCounter evictable;
   private final FindVictims request;
   private final long excessBytes;
   private final List<ByteString> names = new ArrayList<>();
@@ -70,10 +70,10 @@ final class VictimSearch {
   private final double oldShare;
 
   private long minAge;
-  private long maxAge = LastUses.UNKNOWN;
+  private long maxAge = AccessTimeTable.UNKNOWN;
 
   /** The fraction of the candidates that are selected as victims. */
-  private double takenShare = 1;
+  private double selectedShare = 1;
 
   private long namesLeft;
   private long nameBytes;
@@ -82,18 +82,18 @@ final class VictimSearch {
       KvEngine engine,
       QuotaGroup group,
       RecordStore records,
-      LastUses uses,
-      CountedQuota quota,
+      AccessTimeTable accessTimes,
+      QuotaState quota,
       FindVictims request,
       long excessBytes) {
     this.engine = engine;
     this.group = group;
     this.records = records;
-    this.uses = uses;
+    this.accessTimes = accessTimes;
     this.quota = quota;
     this.request = request;
     this.excessBytes = excessBytes;
-    evictable = quota.evictable();
+    evictable = quota.evictableCounter();
     double needed = Math.max(OLDEST_SHARE, (double) excessBytes / evictable.bytes);
     // Double the fraction after each failed search, because the oldest keys may be locked or
     // migrating to another group.
@@ -101,52 +101,53 @@ final class VictimSearch {
   }
 
   void run(long nowMillis, QuotaResult.Builder result) {
-    chooseAge();
+    chooseAgeThreshold();
     long neededKeys =
         Math.ceilDiv(excessBytes, Math.max(1, evictable.bytes / Math.max(1, evictable.keys)));
     int maxKeys = Math.clamp(request.getMaxKeys(), 1, MAX_KEYS);
-    int wanted = (int) Math.min(maxKeys, Math.ceil(neededKeys / takenShare));
-    namesLeft = (long) NAMES_PER_KEY * maxKeys;
-    boolean hasPersistentKeys = evictable.keys < quota.enforced().keys;
+    int wanted = (int) Math.min(maxKeys, Math.ceil(neededKeys / selectedShare));
+    namesLeft = (long) SCANNED_NAMES_PER_VICTIM * maxKeys;
+    boolean hasPersistentKeys = evictable.keys < quota.enforcedCounter().keys;
     boolean sawAll = collectNames(hasPersistentKeys ? maxKeys : wanted);
-    List<Candidate> candidates = read(nowMillis, wanted);
+    List<Candidate> candidates = readCandidates(nowMillis, wanted);
     if (candidates.isEmpty()) {
-      quota.namesWithoutVictim += (long) NAMES_PER_KEY * maxKeys - namesLeft;
-      sawAll |= hasPersistentKeys && quota.namesWithoutVictim >= quota.enforced().keys;
+      quota.keysWithoutVictim += (long) SCANNED_NAMES_PER_VICTIM * maxKeys - namesLeft;
+      sawAll |= hasPersistentKeys && quota.keysWithoutVictim >= quota.enforcedCounter().keys;
       result.setMore(oldShare < 1 || !sawAll);
       // A run of persistent keys does not justify accepting more recently used victims.
       if (sawAll || !hasPersistentKeys) {
         quota.failedSearches += oldShare < 1 ? 1 : 0;
-        quota.namesWithoutVictim = 0;
+        quota.keysWithoutVictim = 0;
       }
       return;
     }
-    quota.namesWithoutVictim = 0;
+    quota.keysWithoutVictim = 0;
     quota.failedSearches = 0;
     candidates.sort(OLDEST_FIRST);
-    long left = excessBytes;
-    for (Candidate next : candidates.subList(0, (int) Math.ceil(candidates.size() * takenShare))) {
-      if (left <= 0 || (next.bytes > 2 * left && !request.getRoundsUp())) {
+    long bytesToFree = excessBytes;
+    for (Candidate next :
+        candidates.subList(0, (int) Math.ceil(candidates.size() * selectedShare))) {
+      if (bytesToFree <= 0 || (next.bytes > 2 * bytesToFree && !request.getRoundsUp())) {
         return;
       }
       result.addVictims(next.victim);
-      left -= next.bytes;
+      bytesToFree -= next.bytes;
     }
   }
 
-  private void chooseAge() {
+  private void chooseAgeThreshold() {
     double unknownShare =
-        1 - Math.min(1, (double) uses.size(quota.id) / Math.max(1, evictable.keys));
+        1 - Math.min(1, (double) accessTimes.size(quota.id) / Math.max(1, evictable.keys));
     if (oldShare >= 1) {
       minAge = 0;
     } else if (unknownShare >= oldShare) {
-      minAge = LastUses.UNKNOWN;
-      takenShare = Math.max(MIN_TAKEN_SHARE, oldShare / unknownShare);
+      minAge = AccessTimeTable.UNKNOWN;
+      selectedShare = Math.max(MIN_SELECTED_SHARE, oldShare / unknownShare);
     } else {
-      long[] ages = uses.sampleAges(quota.id, SAMPLES);
+      long[] ages = accessTimes.sampleAges(quota.id, SAMPLES);
       minAge = ages[(int) (ages.length * (1 - oldShare) / (1 - unknownShare)) % ages.length];
       if (quota.rule.getOnlyVolatile() && unknownShare < NEGLIGIBLE_SHARE) {
-        maxAge = LastUses.UNKNOWN - 1;
+        maxAge = AccessTimeTable.UNKNOWN - 1;
       }
     }
   }
@@ -156,9 +157,9 @@ final class VictimSearch {
    * every key was examined.
    */
   private boolean collectNames(int wanted) {
-    byte[] hand = KeyCodec.ordered(quota.searchFrom);
-    return collectNames(hand, quota.indexEnd(), wanted)
-        && collectNames(KeyCodec.ordered(quota.prefix), hand, wanted);
+    byte[] cursor = KeyCodec.ordered(quota.searchFrom);
+    return collectNames(cursor, quota.indexEnd(), wanted)
+        && collectNames(KeyCodec.ordered(quota.prefix), cursor, wanted);
   }
 
   private boolean collectNames(byte[] from, byte @Nullable [] to, int wanted) {
@@ -167,11 +168,11 @@ final class VictimSearch {
         from,
         to,
         (key, _) -> {
-          ByteString name = KeyCodec.orderedKey(key);
+          ByteString name = KeyCodec.userKeyOfOrdered(key);
           if (names.size() >= wanted || nameBytes >= MAX_NAME_BYTES || namesLeft-- <= 0) {
             quota.searchFrom = name;
             complete[0] = false;
-          } else if (isOld(name) && isFree(name)) {
+          } else if (isOld(name) && isServedAndUnlocked(name)) {
             names.add(name);
             nameBytes += name.size();
           }
@@ -181,16 +182,16 @@ final class VictimSearch {
   }
 
   private boolean isOld(ByteString name) {
-    long age = uses.ageOf(KeyHash.of(name));
+    long age = accessTimes.ageOf(KeyHash.of(name));
     return age >= minAge && age <= maxAge;
   }
 
-  private boolean isFree(ByteString name) {
+  private boolean isServedAndUnlocked(ByteString name) {
     int slot = Slots.of(name);
-    return group.serves(slot) && records.locks().on(slot, name) == null;
+    return group.serves(slot) && records.locks().findLock(slot, name) == null;
   }
 
-  private List<Candidate> read(long nowMillis, int wanted) {
+  private List<Candidate> readCandidates(long nowMillis, int wanted) {
     List<Candidate> candidates = new ArrayList<>(names.size());
     long readBytes = 0;
     for (ByteString name : names) {
@@ -200,13 +201,13 @@ final class VictimSearch {
       }
       byte[] key = KeyCodec.data(name);
       DataRecord record = Objects.requireNonNull(records.data(key));
-      readBytes += record.isTyped() ? record.valueBytes() : record.start().length;
+      readBytes += record.isCollection() ? record.valueBytes() : record.loadedBytes().length;
       if (record.isLive(nowMillis) && evictable.includes(record)) {
         candidates.add(
             new Candidate(
                 Victim.newBuilder().setKey(name).setChangeRevision(record.changeRevision()).build(),
                 evictable.bytesOf(key, record),
-                uses.ageOf(KeyHash.of(name)),
+                accessTimes.ageOf(KeyHash.of(name)),
                 group.revision(KeyCodec.slotOf(key)) - record.changeRevision()));
       }
     }

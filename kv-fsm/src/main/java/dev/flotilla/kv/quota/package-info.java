@@ -9,8 +9,8 @@
  *   <li>The <b>usage counts</b> are stored per slot with each write, so that a slot migration
  *       changes a group's total at the same moment as the slot's owner. A new quota scans its keys
  *       in order, and meanwhile tracks only writes to keys that the scan has passed. A quota has
- *       one such {@code Tally} for each measure (way of counting) that it needs. It has a second
- *       one while it is recounted with exact sizes, or if it evicts only keys with a TTL.
+ *       one such {@code UsageCounter} for each measure (way of counting) that it needs. It has a
+ *       second one while it is recounted with exact sizes, or if it evicts only keys with a TTL.
  *   <li>The <b>access times</b> exist only in memory. They are used only to choose the keys that an
  *       eviction command lists.
  * </ul>

@@ -18,12 +18,12 @@ import org.jspecify.annotations.Nullable;
  * @param createRevision the slot's revision at the write that created the key
  * @param changeRevision the slot's revision at the last change, including TTL updates
  * @param expiresAtMillis when the key expires on the replicated clock, or 0 if it never does. A
- *     hash may expire with its last field, before its {@link #ownExpiryMillis}
+ *     hash may expire with its last field, before its {@link #keyExpiryMillis}
  * @param parts the id of the key's parts, or null if it has none
- * @param start the encoded record, or only the metadata before the value if the value is loaded
- *     lazily
+ * @param loadedBytes the encoded record, or only the metadata before the value if the value is
+ *     loaded lazily
  * @param valueOffset the offset of the value in the encoded record
- * @param unread the loader of the whole record if only its metadata has been read, and null
+ * @param lazyRecord the loader of the whole record if only its metadata has been read, and null
  *     otherwise
  */
 public record DataRecord(
@@ -33,9 +33,9 @@ public record DataRecord(
     long expiresAtMillis,
     ValueType type,
     @Nullable PartsId parts,
-    byte[] start,
+    byte[] loadedBytes,
     int valueOffset,
-    @Nullable UnreadRecord unread)
+    @Nullable LazyRecord lazyRecord)
     implements RecordValue {
 
   /**
@@ -51,20 +51,23 @@ public record DataRecord(
     return parse(bytes, null);
   }
 
-  static DataRecord parse(byte[] bytes, @Nullable UnreadRecord unread) {
-    boolean isTyped = bytes.length > 0 && bytes[0] == RecordFormat.TYPED_VERSION;
+  static DataRecord parse(byte[] bytes, @Nullable LazyRecord lazyRecord) {
+    boolean isCollection = bytes.length > 0 && bytes[0] == RecordFormat.COLLECTION_VERSION;
     RecordReader reader =
-        new RecordReader(bytes, isTyped ? RecordFormat.TYPED_VERSION : RecordFormat.VERSION);
+        new RecordReader(
+            bytes, isCollection ? RecordFormat.COLLECTION_VERSION : RecordFormat.VERSION);
     long revision = reader.readNumber();
     long createRevision = reader.readNumber();
     long changeRevision = revision + reader.readNumber();
     long expiresAtMillis = reader.readNumber();
-    int shape = isTyped ? reader.readByte() : 0;
-    ValueType type = ValueType.forNumber(shape >>> 1);
+    int typeAndPartsFlag = isCollection ? reader.readByte() : 0;
+    ValueType type = ValueType.forNumber(typeAndPartsFlag >>> 1);
     if (type == null) {
-      throw new IllegalStateException("a stored key has the unknown type " + (shape >>> 1));
+      throw new IllegalStateException(
+          "a stored key has the unknown type " + (typeAndPartsFlag >>> 1));
     }
-    PartsId parts = (shape & 1) == 0 ? null : new PartsId(reader.readNumber(), reader.readInt());
+    PartsId parts =
+        (typeAndPartsFlag & 1) == 0 ? null : new PartsId(reader.readNumber(), reader.readInt());
     return new DataRecord(
         revision,
         createRevision,
@@ -74,7 +77,7 @@ public record DataRecord(
         parts,
         bytes,
         reader.position(),
-        unread);
+        lazyRecord);
   }
 
   /** Returns a copy with a different expiry time. */
@@ -84,12 +87,12 @@ public record DataRecord(
 
   /** Returns a copy of a collection's record that refers to the given parts. */
   public DataRecord withParts(PartsId parts) {
-    return of(revision, createRevision, changeRevision, ownExpiryMillis(), type, parts, value());
+    return of(revision, createRevision, changeRevision, keyExpiryMillis(), type, parts, value());
   }
 
   /** Returns this record with its expiry times postponed for a restore. */
-  DataRecord withDeadline(TtlShift shift) {
-    long shifted = shift.apply(ownExpiryMillis());
+  DataRecord withShiftedExpiry(TtlShift shift) {
+    long shifted = shift.apply(keyExpiryMillis());
     FieldExpiry fields = fieldExpiry();
     if (fields != null && (fields.emptyAt() == 0 || fields.emptyAt() > shift.oldClockMillis())) {
       ByteString value = fields.shiftedBy(shift.millis()).replaceIn(value());
@@ -102,20 +105,20 @@ public record DataRecord(
       long revision,
       long createRevision,
       long changeRevision,
-      long ownExpiryMillis,
+      long keyExpiryMillis,
       ValueType type,
       @Nullable PartsId parts,
       ByteString value) {
     FieldExpiry given = FieldExpiry.of(type, value);
     if (given == null) {
-      return encode(revision, createRevision, changeRevision, ownExpiryMillis, type, parts, value);
+      return encode(revision, createRevision, changeRevision, keyExpiryMillis, type, parts, value);
     }
-    FieldExpiry fields = given.withKeyExpiry(ownExpiryMillis);
+    FieldExpiry fields = given.withKeyExpiry(keyExpiryMillis);
     return encode(
         revision,
         createRevision,
         changeRevision,
-        fields.endsAt(),
+        fields.effectiveExpiry(),
         type,
         parts,
         fields.replaceIn(value));
@@ -129,9 +132,9 @@ public record DataRecord(
       ValueType type,
       @Nullable PartsId parts,
       ByteString value) {
-    boolean isTyped = type != ValueType.VALUE_TYPE_STRING;
+    boolean isCollection = type != ValueType.VALUE_TYPE_STRING;
     int size =
-        (isTyped ? 2 : 1)
+        (isCollection ? 2 : 1)
             + RecordWriter.sizeOf(revision)
             + RecordWriter.sizeOf(createRevision)
             + RecordWriter.sizeOf(changeRevision - revision)
@@ -142,12 +145,12 @@ public record DataRecord(
     }
     RecordWriter writer =
         new RecordWriter(size)
-            .writeByte(isTyped ? RecordFormat.TYPED_VERSION : RecordFormat.VERSION)
+            .writeByte(isCollection ? RecordFormat.COLLECTION_VERSION : RecordFormat.VERSION)
             .writeNumber(revision)
             .writeNumber(createRevision)
             .writeNumber(changeRevision - revision)
             .writeNumber(expiresAtMillis);
-    if (isTyped) {
+    if (isCollection) {
       writer.writeByte(type.getNumber() << 1 | (parts == null ? 0 : 1));
     }
     if (parts != null) {
@@ -168,7 +171,7 @@ public record DataRecord(
 
   /** Returns the field expiry header, or null unless the key is a hash with expiring fields. */
   @Nullable FieldExpiry fieldExpiry() {
-    return unread == null && type == ValueType.VALUE_TYPE_HASH
+    return lazyRecord == null && type == ValueType.VALUE_TYPE_HASH
         ? FieldExpiry.of(type, value())
         : null;
   }
@@ -177,7 +180,7 @@ public record DataRecord(
    * Returns the expiry time that was set on the key itself rather than on hash fields, or 0 if
    * there is none.
    */
-  public long ownExpiryMillis() {
+  public long keyExpiryMillis() {
     FieldExpiry fields = expiresAtMillis == 0 ? null : fieldExpiry();
     return fields == null ? expiresAtMillis : fields.keyExpiresAt();
   }
@@ -190,23 +193,23 @@ public record DataRecord(
    * Returns whether the key is a Redis collection rather than a string. Only callers that handle
    * value types may see a collection's value.
    */
-  public boolean isTyped() {
+  public boolean isCollection() {
     return type != ValueType.VALUE_TYPE_STRING;
   }
 
   @Override
   public byte[] bytes() {
-    return unread == null ? start : unread.bytes();
+    return lazyRecord == null ? loadedBytes : lazyRecord.bytes();
   }
 
   @Override
   public RecordHash hash() {
-    return unread == null ? RecordHash.of(start) : unread.hash();
+    return lazyRecord == null ? RecordHash.of(loadedBytes) : lazyRecord.hash();
   }
 
   @Override
   public int valueBytes() {
-    return (unread == null ? start.length : unread.hash().bytes()) - valueOffset;
+    return (lazyRecord == null ? loadedBytes.length : lazyRecord.hash().bytes()) - valueOffset;
   }
 
   /**
@@ -214,7 +217,7 @@ public record DataRecord(
    * is not loaded.
    */
   public long contentBytes() {
-    return isTyped() ? KeyBytes.ofCollection(type, value()) : valueBytes();
+    return isCollection() ? KeyBytes.ofCollection(type, value()) : valueBytes();
   }
 
   /**

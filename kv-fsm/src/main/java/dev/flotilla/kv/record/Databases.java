@@ -27,9 +27,9 @@ public final class Databases {
 
   /** Returns the database of a data record, or {@link #NONE}. Every write calls this method. */
   public static int of(byte[] recordKey) {
-    int at = KeyCodec.HEAD_BYTES + ROOT.length;
+    int at = KeyCodec.PREFIX_BYTES + ROOT.length;
     if (recordKey.length < at + 2
-        || !Arrays.equals(recordKey, KeyCodec.HEAD_BYTES, at, ROOT, 0, ROOT.length)) {
+        || !Arrays.equals(recordKey, KeyCodec.PREFIX_BYTES, at, ROOT, 0, ROOT.length)) {
       return NONE;
     }
     int first = recordKey[at] - '0';

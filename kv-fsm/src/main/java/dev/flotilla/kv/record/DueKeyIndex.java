@@ -57,7 +57,7 @@ public final class DueKeyIndex implements KeyListener {
   }
 
   @Override
-  public void replacing(byte[] key, @Nullable DataRecord before, @Nullable DataRecord after) {
+  public void beforeReplace(byte[] key, @Nullable DataRecord before, @Nullable DataRecord after) {
     byte[] removed = entryOf(key, before);
     byte[] added = entryOf(key, after);
     if (Arrays.equals(removed, added)) {

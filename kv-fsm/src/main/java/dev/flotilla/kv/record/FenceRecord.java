@@ -9,10 +9,10 @@ import dev.flotilla.kv.state.RecordWriter;
  *
  * @param ballot the highest ballot (the number that orders attempts by age) that has been aborted.
  *     An attempt that holds locks needs a higher ballot to commit
- * @param floor the highest slot revision whose locks were taken before a restore, and therefore no
- *     longer exist
+ * @param restoreRevision the highest slot revision whose locks were taken before a restore, and
+ *     therefore no longer exist
  */
-public record FenceRecord(long ballot, long floor) implements RecordValue {
+public record FenceRecord(long ballot, long restoreRevision) implements RecordValue {
   /** The fence of a slot that has no stored fence record. */
   public static final FenceRecord NONE = new FenceRecord(0, 0);
 
@@ -26,7 +26,7 @@ public record FenceRecord(long ballot, long floor) implements RecordValue {
     return new RecordWriter(20)
         .writeByte(RecordFormat.VERSION)
         .writeNumber(ballot)
-        .writeNumber(floor)
+        .writeNumber(restoreRevision)
         .toArray();
   }
 }

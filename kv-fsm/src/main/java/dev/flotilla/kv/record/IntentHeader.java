@@ -9,8 +9,8 @@ import dev.flotilla.kv.state.RecordWriter;
  * a large, multi-step transaction has in one slot. The header in the slot that stores the commit
  * decision is the transaction's primary lock.
  *
- * @param number the slot's revision when the header was created, which identifies the locks in the
- *     commit decision
+ * @param lockNumber the slot's revision when the header was created, which identifies the locks in
+ *     the commit decision
  * @param startMillis the transaction's start time, which is its priority under wait-die
  * @param leaseUntilMillis the end of the primary lock's lease, or 0 for any other header
  * @param writtenAtMillis when the first intent received its pending write, or 0 if none has
@@ -20,7 +20,7 @@ import dev.flotilla.kv.state.RecordWriter;
  *     tombstones of resolved ones
  */
 public record IntentHeader(
-    long number,
+    long lockNumber,
     long createdAtMillis,
     long startMillis,
     long leaseUntilMillis,
@@ -36,9 +36,9 @@ public record IntentHeader(
     ABORTED
   }
 
-  public static IntentHeader of(long number, long nowMillis, long startMillis) {
+  public static IntentHeader of(long lockNumber, long nowMillis, long startMillis) {
     return new IntentHeader(
-        number, nowMillis, startMillis, 0, 0, 0, Outcome.UNDECIDED, 0, ByteString.EMPTY);
+        lockNumber, nowMillis, startMillis, 0, 0, 0, Outcome.UNDECIDED, 0, ByteString.EMPTY);
   }
 
   public boolean isUndecided() {
@@ -47,7 +47,7 @@ public record IntentHeader(
 
   public IntentHeader withLease(long untilMillis) {
     return new IntentHeader(
-        number,
+        lockNumber,
         createdAtMillis,
         startMillis,
         untilMillis,
@@ -58,10 +58,10 @@ public record IntentHeader(
         cursor);
   }
 
-  public IntentHeader writtenAt(long nowMillis) {
+  public IntentHeader withFirstWriteAt(long nowMillis) {
     long first = writtenAtMillis == 0 ? Math.max(1, nowMillis) : writtenAtMillis;
     return new IntentHeader(
-        number,
+        lockNumber,
         createdAtMillis,
         startMillis,
         leaseUntilMillis,
@@ -74,7 +74,7 @@ public record IntentHeader(
 
   public IntentHeader withDatabases(int more) {
     return new IntentHeader(
-        number,
+        lockNumber,
         createdAtMillis,
         startMillis,
         leaseUntilMillis,
@@ -89,10 +89,10 @@ public record IntentHeader(
    * Returns a copy with the given outcome. An existing outcome is kept, because a delayed request
    * to resolve the intents may carry a different one.
    */
-  public IntentHeader decided(boolean commits) {
+  public IntentHeader withOutcome(boolean commits) {
     Outcome first = !isUndecided() ? outcome : commits ? Outcome.COMMITTED : Outcome.ABORTED;
     return new IntentHeader(
-        number,
+        lockNumber,
         createdAtMillis,
         startMillis,
         leaseUntilMillis,
@@ -105,7 +105,7 @@ public record IntentHeader(
 
   public IntentHeader withIntents(int count, ByteString next) {
     return new IntentHeader(
-        number,
+        lockNumber,
         createdAtMillis,
         startMillis,
         leaseUntilMillis,
@@ -139,7 +139,7 @@ public record IntentHeader(
   public byte[] bytes() {
     return new RecordWriter(48)
         .writeByte(RecordFormat.VERSION)
-        .writeNumber(number)
+        .writeNumber(lockNumber)
         .writeNumber(createdAtMillis)
         .writeNumber(startMillis)
         .writeNumber(leaseUntilMillis)

@@ -50,7 +50,7 @@ public record IntentRecord(
     return lock.number() != 0;
   }
 
-  public @Nullable PartsId staged() {
+  public @Nullable PartsId stagedParts() {
     return stagedRevision == 0 ? null : new PartsId(stagedRevision, 0);
   }
 
@@ -63,11 +63,11 @@ public record IntentRecord(
   }
 
   /** Returns a copy with the pending write and its note (an opaque payload for watchers). */
-  public IntentRecord prepared(long revision, PendingWrite write, ByteString note) {
-    return with(lockOf(revision, entry().expiresAtMillis(), write, note));
+  public IntentRecord withPreparedWrite(long revision, PendingWrite write, ByteString note) {
+    return withLock(lockOf(revision, entry().expiresAtMillis(), write, note));
   }
 
-  IntentRecord with(LockRecord changed) {
+  IntentRecord withLock(LockRecord changed) {
     return new IntentRecord(isGranted, keyExists, stagedRevision, nextPage, changed);
   }
 

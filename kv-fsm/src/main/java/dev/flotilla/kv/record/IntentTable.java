@@ -69,12 +69,12 @@ public final class IntentTable {
    * Returns the key's intent as a lock, or null if there is none. A key in a slot that the group
    * serves has at most one intent.
    */
-  public @Nullable KeyLock on(int slot, ByteString key) {
+  public @Nullable KeyLock findLock(int slot, ByteString key) {
     for (Map.Entry<Attempt, IntentHeader> header : headers(slot).entrySet()) {
       IntentRecord intent = get(slot, header.getKey(), key);
       if (intent != null) {
         SlotLock lock =
-            SlotLock.newBuilder().setSlot(slot).setNumber(header.getValue().number()).build();
+            SlotLock.newBuilder().setSlot(slot).setNumber(header.getValue().lockNumber()).build();
         return new KeyLock(
             key, header.getKey(), lock, intent.entry().writes(), intent.entry().expiresAtMillis());
       }
@@ -84,7 +84,7 @@ public final class IntentTable {
 
   /** Returns whether an intent keeps the key from expiring. */
   public boolean suspendsExpiry(int slot, ByteString key) {
-    KeyLock lock = on(slot, key);
+    KeyLock lock = findLock(slot, key);
     return lock != null && lock.expiresAtMillis() != 0;
   }
 
@@ -102,7 +102,7 @@ public final class IntentTable {
    * @param present the existing keys of the range, in order. Keys that are about to be created are
    *     found in the index of pending keys
    */
-  public @Nullable KeyLock firstWrite(
+  public @Nullable KeyLock firstWriteLock(
       ByteString start, @Nullable ByteString end, List<ByteString> present, IntPredicate served) {
     if (bySlot.isEmpty()) {
       return null;
@@ -123,16 +123,16 @@ public final class IntentTable {
         break;
       }
       int slot = Slots.of(key);
-      KeyLock lock = served.test(slot) ? on(slot, key) : null;
+      KeyLock lock = served.test(slot) ? findLock(slot, key) : null;
       if (lock != null && lock.writes()) {
         return lock;
       }
     }
-    return created.isEmpty() ? null : on(Slots.of(created.getFirst()), created.getFirst());
+    return created.isEmpty() ? null : findLock(Slots.of(created.getFirst()), created.getFirst());
   }
 
   /** Returns the lock of any intent in a range of one slot, or null. */
-  public @Nullable KeyLock anyIn(int slot, KeyInterval range) {
+  public @Nullable KeyLock findAnyLock(int slot, KeyInterval range) {
     List<ByteString> first = new ArrayList<>();
     for (Attempt attempt : headers(slot).keySet()) {
       scan(
@@ -147,7 +147,7 @@ public final class IntentTable {
     return first.stream()
         .filter(range::contains)
         .findFirst()
-        .map(key -> on(slot, key))
+        .map(key -> findLock(slot, key))
         .orElse(null);
   }
 

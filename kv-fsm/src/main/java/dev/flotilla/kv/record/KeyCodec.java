@@ -21,13 +21,13 @@ import java.util.Arrays;
  */
 public final class KeyCodec {
   /** Key prefix of the ordered key index. */
-  public static final int ORDERED = 0xFFFD;
+  public static final int ORDERED_INDEX = 0xFFFD;
 
   /** Key prefix of the expiry index entries that are deferred until a slot migration ends. */
-  public static final int DEFERRED = 0xFFFC;
+  public static final int DEFERRED_EXPIRY = 0xFFFC;
 
   /** Key prefix of the index of locks and decisions. */
-  public static final int UNFINISHED = 0xFFFB;
+  public static final int TXN_INDEX = 0xFFFB;
 
   /** Key prefix of the ordered index of the keys that intents are about to create. */
   public static final int PENDING_KEYS = 0xFFFA;
@@ -36,7 +36,7 @@ public final class KeyCodec {
   private static final int AREA_BYTES = 2;
 
   /** The length of the prefix of a record key, which consists of the slot and the record type. */
-  public static final int HEAD_BYTES = 3;
+  public static final int PREFIX_BYTES = 3;
 
   private static final int PARTS_ID_BYTES = Long.BYTES + Short.BYTES;
 
@@ -46,7 +46,7 @@ public final class KeyCodec {
   public static final byte[] TRANSFERS = RecordKeys.group(0x02);
 
   /** The key of the record that holds the state digest for which the summaries are valid. */
-  static final byte[] SUMMARIES_SEAL = RecordKeys.group(0x03);
+  static final byte[] SUMMARIES_DIGEST = RecordKeys.group(0x03);
 
   /**
    * Key prefix of summaries, which copy the metadata of large records. Summaries are stored in the
@@ -68,19 +68,19 @@ public final class KeyCodec {
   private KeyCodec() {}
 
   public static byte[] slot(int slot) {
-    return head(slot, RecordKind.SLOT_REVISION, HEAD_BYTES);
+    return allocateKey(slot, RecordKind.SLOT_REVISION, PREFIX_BYTES);
   }
 
   public static byte[] session(int slot, long clientHigh, long clientLow) {
-    byte[] key = head(slot, RecordKind.SESSION, HEAD_BYTES + 16);
-    RecordKeys.putLong(key, HEAD_BYTES, clientHigh);
-    RecordKeys.putLong(key, HEAD_BYTES + 8, clientLow);
+    byte[] key = allocateKey(slot, RecordKind.SESSION, PREFIX_BYTES + 16);
+    RecordKeys.putLong(key, PREFIX_BYTES, clientHigh);
+    RecordKeys.putLong(key, PREFIX_BYTES + 8, clientLow);
     return key;
   }
 
   public static byte[] data(int slot, ByteString userKey) {
-    byte[] key = head(slot, RecordKind.DATA, HEAD_BYTES + userKey.size());
-    userKey.copyTo(key, HEAD_BYTES);
+    byte[] key = allocateKey(slot, RecordKind.DATA, PREFIX_BYTES + userKey.size());
+    userKey.copyTo(key, PREFIX_BYTES);
     return key;
   }
 
@@ -91,36 +91,36 @@ public final class KeyCodec {
 
   /** Returns the exclusive upper bound of a slot's data records. */
   public static byte[] afterData(int slot) {
-    byte[] key = head(slot, RecordKind.DATA, HEAD_BYTES);
+    byte[] key = allocateKey(slot, RecordKind.DATA, PREFIX_BYTES);
     key[AREA_BYTES]++;
     return key;
   }
 
   /** Returns the key of an attempt's lock record in a slot. */
   public static byte[] locks(int slot, Attempt attempt) {
-    return ofAttempt(slot, RecordKind.LOCKS, attempt);
+    return attemptKey(slot, RecordKind.LOCKS, attempt);
   }
 
   public static byte[] intentHeader(int slot, Attempt attempt) {
-    return ofAttempt(slot, RecordKind.INTENT_HEADER, attempt);
+    return attemptKey(slot, RecordKind.INTENT_HEADER, attempt);
   }
 
   public static byte[] intent(int slot, Attempt attempt, ByteString userKey) {
-    byte[] head = ofAttempt(slot, RecordKind.INTENT, attempt);
+    byte[] head = attemptKey(slot, RecordKind.INTENT, attempt);
     byte[] key = Arrays.copyOf(head, head.length + userKey.size());
     userKey.copyTo(key, head.length);
     return key;
   }
 
   static byte[] afterIntents(int slot, Attempt attempt) {
-    return ofAttempt(
+    return attemptKey(
         slot,
         RecordKind.INTENT,
         attempt.toBuilder().setAnchorSlot(attempt.getAnchorSlot() + 1).build());
   }
 
   public static ByteString keyOfIntent(byte[] intentKey) {
-    return UnsafeByteOperations.unsafeWrap(intentKey).substring(HEAD_BYTES + ATTEMPT_BYTES);
+    return UnsafeByteOperations.unsafeWrap(intentKey).substring(PREFIX_BYTES + ATTEMPT_BYTES);
   }
 
   /**
@@ -147,7 +147,7 @@ public final class KeyCodec {
   static byte[] pendingKey(byte[] intentKey) {
     byte[] start = pendingKey(keyOfIntent(intentKey));
     byte[] key = Arrays.copyOf(start, start.length + 2 + ATTEMPT_BYTES);
-    System.arraycopy(intentKey, HEAD_BYTES, key, start.length + 2, ATTEMPT_BYTES);
+    System.arraycopy(intentKey, PREFIX_BYTES, key, start.length + 2, ATTEMPT_BYTES);
     return key;
   }
 
@@ -162,7 +162,7 @@ public final class KeyCodec {
   }
 
   public static byte[] decision(Attempt attempt) {
-    return ofAttempt(attempt.getAnchorSlot(), RecordKind.DECISION, attempt);
+    return attemptKey(attempt.getAnchorSlot(), RecordKind.DECISION, attempt);
   }
 
   /**
@@ -170,17 +170,17 @@ public final class KeyCodec {
    * #fence}.
    */
   public static byte[] firstDecision(int slot) {
-    return head(slot, RecordKind.DECISION, HEAD_BYTES);
+    return allocateKey(slot, RecordKind.DECISION, PREFIX_BYTES);
   }
 
   /** Returns the key of the record that prevents aborted attempts from committing in the slot. */
   public static byte[] fence(int slot) {
-    return head(slot, RecordKind.FENCE, HEAD_BYTES);
+    return allocateKey(slot, RecordKind.FENCE, PREFIX_BYTES);
   }
 
-  private static byte[] ofAttempt(int slot, RecordKind kind, Attempt attempt) {
-    byte[] key = head(slot, kind, HEAD_BYTES + ATTEMPT_BYTES);
-    ByteBuffer.wrap(key, HEAD_BYTES, ATTEMPT_BYTES)
+  private static byte[] attemptKey(int slot, RecordKind kind, Attempt attempt) {
+    byte[] key = allocateKey(slot, kind, PREFIX_BYTES + ATTEMPT_BYTES);
+    ByteBuffer.wrap(key, PREFIX_BYTES, ATTEMPT_BYTES)
         .putLong(attempt.getBallot())
         .putLong(attempt.getRandom())
         .putShort((short) attempt.getAnchorSlot());
@@ -189,7 +189,7 @@ public final class KeyCodec {
 
   /** Extracts the attempt from the key of a lock, intent or decision record. */
   public static Attempt attemptOf(byte[] key) {
-    ByteBuffer fields = ByteBuffer.wrap(key).position(HEAD_BYTES);
+    ByteBuffer fields = ByteBuffer.wrap(key).position(PREFIX_BYTES);
     return Attempt.newBuilder()
         .setBallot(fields.getLong())
         .setRandom(fields.getLong())
@@ -198,19 +198,19 @@ public final class KeyCodec {
   }
 
   public static byte[] part(int slot, PartsId id, long number) {
-    byte[] key = ofParts(slot, RecordKind.PART, id, Long.BYTES);
-    RecordKeys.putLong(key, HEAD_BYTES + PARTS_ID_BYTES, number);
+    byte[] key = partsKey(slot, RecordKind.PART, id, Long.BYTES);
+    RecordKeys.putLong(key, PREFIX_BYTES + PARTS_ID_BYTES, number);
     return key;
   }
 
   /** Returns the key of the garbage record that schedules the given parts for deletion. */
   public static byte[] garbage(int slot, PartsId id) {
-    return ofParts(slot, RecordKind.GARBAGE, id, 0);
+    return partsKey(slot, RecordKind.GARBAGE, id, 0);
   }
 
-  private static byte[] ofParts(int slot, RecordKind kind, PartsId id, int moreBytes) {
-    byte[] key = head(slot, kind, HEAD_BYTES + PARTS_ID_BYTES + moreBytes);
-    ByteBuffer.wrap(key, HEAD_BYTES, PARTS_ID_BYTES)
+  private static byte[] partsKey(int slot, RecordKind kind, PartsId id, int moreBytes) {
+    byte[] key = allocateKey(slot, kind, PREFIX_BYTES + PARTS_ID_BYTES + moreBytes);
+    ByteBuffer.wrap(key, PREFIX_BYTES, PARTS_ID_BYTES)
         .putLong(id.revision())
         .putShort((short) id.ordinal());
     return key;
@@ -218,19 +218,19 @@ public final class KeyCodec {
 
   /** Extracts the id of the parts from the key of a part or of a garbage record. */
   public static PartsId partsIdOf(byte[] key) {
-    ByteBuffer fields = ByteBuffer.wrap(key).position(HEAD_BYTES);
+    ByteBuffer fields = ByteBuffer.wrap(key).position(PREFIX_BYTES);
     return new PartsId(fields.getLong(), fields.getShort());
   }
 
   static long partNumberOf(byte[] key) {
-    return RecordKeys.getLong(key, HEAD_BYTES + PARTS_ID_BYTES);
+    return RecordKeys.getLong(key, PREFIX_BYTES + PARTS_ID_BYTES);
   }
 
   /**
    * Returns the ordered-index key for a user key, which is also the start of a scan from that key.
    */
   public static byte[] ordered(ByteString userKey) {
-    byte[] key = RecordKeys.allocate(ORDERED, userKey.size());
+    byte[] key = RecordKeys.allocate(ORDERED_INDEX, userKey.size());
     userKey.copyTo(key, AREA_BYTES);
     return key;
   }
@@ -241,22 +241,22 @@ public final class KeyCodec {
   }
 
   public static ByteString userKey(byte[] dataKey) {
-    return UnsafeByteOperations.unsafeWrap(dataKey, HEAD_BYTES, userKeyBytes(dataKey));
+    return UnsafeByteOperations.unsafeWrap(dataKey, PREFIX_BYTES, userKeyBytes(dataKey));
   }
 
   /** Extracts the user key from an ordered-index key. */
-  public static ByteString orderedKey(byte[] indexKey) {
+  public static ByteString userKeyOfOrdered(byte[] indexKey) {
     return UnsafeByteOperations.unsafeWrap(indexKey, AREA_BYTES, indexKey.length - AREA_BYTES);
   }
 
   /** Returns the key under which a record's expiry is deferred. */
   public static byte[] deferred(byte[] recordKey) {
-    return inArea(DEFERRED, recordKey);
+    return inArea(DEFERRED_EXPIRY, recordKey);
   }
 
   /** Returns the key of a record's entry in the index of locks and decisions. */
-  static byte[] unfinished(byte[] recordKey) {
-    return inArea(UNFINISHED, recordKey);
+  static byte[] txnIndex(byte[] recordKey) {
+    return inArea(TXN_INDEX, recordKey);
   }
 
   /** Returns the key of a record's summary. */
@@ -267,7 +267,7 @@ public final class KeyCodec {
   }
 
   /** Extracts the record key from a key returned by {@link #summary}. */
-  static byte[] summarized(byte[] summaryKey) {
+  static byte[] recordOfSummary(byte[] summaryKey) {
     return Arrays.copyOfRange(summaryKey, SUMMARIES.length, summaryKey.length);
   }
 
@@ -277,7 +277,7 @@ public final class KeyCodec {
     return key;
   }
 
-  /** Extracts the record key from a key returned by {@link #deferred} or {@link #unfinished}. */
+  /** Extracts the record key from a key returned by {@link #deferred} or {@link #txnIndex}. */
   public static byte[] recordOf(byte[] indexKey) {
     return Arrays.copyOfRange(indexKey, AREA_BYTES, indexKey.length);
   }
@@ -291,10 +291,10 @@ public final class KeyCodec {
   }
 
   public static int userKeyBytes(byte[] dataKey) {
-    return dataKey.length - HEAD_BYTES;
+    return dataKey.length - PREFIX_BYTES;
   }
 
-  private static byte[] head(int slot, RecordKind kind, int length) {
+  private static byte[] allocateKey(int slot, RecordKind kind, int length) {
     byte[] key = RecordKeys.allocate(slot, length - AREA_BYTES);
     key[2] = (byte) kind.type;
     return key;

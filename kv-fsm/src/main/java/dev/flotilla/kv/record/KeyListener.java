@@ -14,12 +14,12 @@ public interface KeyListener {
    * @param before the old record, or null if the key was absent
    * @param after the new record, or null if the key is being deleted
    */
-  void replacing(byte[] key, @Nullable DataRecord before, @Nullable DataRecord after);
+  void beforeReplace(byte[] key, @Nullable DataRecord before, @Nullable DataRecord after);
 
   default KeyListener andThen(KeyListener next) {
     return (key, before, after) -> {
-      replacing(key, before, after);
-      next.replacing(key, before, after);
+      beforeReplace(key, before, after);
+      next.beforeReplace(key, before, after);
     };
   }
 }

@@ -17,7 +17,7 @@ public record KeyLock(
     ByteString key, Attempt attempt, SlotLock lock, boolean writes, long expiresAtMillis) {
 
   /** Returns whether the key would have expired if it were not locked. */
-  public boolean isDue(long nowMillis) {
+  public boolean isPastExpiry(long nowMillis) {
     return expiresAtMillis != 0 && expiresAtMillis <= nowMillis;
   }
 
@@ -26,15 +26,17 @@ public record KeyLock(
    * cannot be reported as present, nor as absent, because the transaction may still commit with its
    * value. Otherwise only a pending write blocks, unless the lock was taken after the read began.
    *
-   * @param met the first lock that the read encountered, or a lock with number 0 if there was none
+   * @param firstEncountered the first lock that the read encountered, or a lock with number 0 if
+   *     there was none
    */
-  public boolean blocksRead(SlotLock met, long nowMillis) {
-    if (isDue(nowMillis)) {
+  public boolean blocksRead(SlotLock firstEncountered, long nowMillis) {
+    if (isPastExpiry(nowMillis)) {
       return true;
     }
-    boolean hasWaited = met.getNumber() != 0 && met.getSlot() == lock.getSlot();
-    boolean passes = hasWaited && lock.getNumber() > met.getNumber();
-    return writes && !passes;
+    boolean hasWaited =
+        firstEncountered.getNumber() != 0 && firstEncountered.getSlot() == lock.getSlot();
+    boolean isNewerThanRead = hasWaited && lock.getNumber() > firstEncountered.getNumber();
+    return writes && !isNewerThanRead;
   }
 
   public LockedKey toProto() {

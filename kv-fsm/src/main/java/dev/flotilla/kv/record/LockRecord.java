@@ -100,13 +100,13 @@ public record LockRecord(long number, long preparedAtMillis, List<Entry> entries
    * Returns a copy for a restore, with the expiry times of the stored records and of the pending
    * writes postponed.
    */
-  LockRecord withDeadlines(TtlShift shift) {
+  LockRecord withShiftedExpiry(TtlShift shift) {
     List<Entry> shifted = new ArrayList<>(entries.size());
     for (Entry entry : entries) {
       PendingWrite write =
           switch (entry.write) {
             case PendingWrite.Value(DataRecord record, List<PartEdit> edits) ->
-                new PendingWrite.Value(record.withDeadline(shift), edits);
+                new PendingWrite.Value(record.withShiftedExpiry(shift), edits);
             case PendingWrite.Expiry(long atMillis) ->
                 new PendingWrite.Expiry(shift.apply(atMillis));
             case PendingWrite.None _, PendingWrite.Removal _ -> entry.write;

@@ -69,7 +69,7 @@ public final class LockTable {
    * The number of further changes after which maintaining the sorted set costs as much as
    * rebuilding it.
    */
-  private int changesToKeepOrder;
+  private int orderedUpdatesLeft;
 
   private int lockedKeys;
   private final NavigableSet<Locks> byAge = new TreeSet<>(BY_AGE);
@@ -102,7 +102,7 @@ public final class LockTable {
     keyBytes = 0;
     List<byte[]> recordKeys = new ArrayList<>();
     state.scanArea(
-        RecordKeys.allocate(KeyCodec.UNFINISHED, 0),
+        RecordKeys.allocate(KeyCodec.TXN_INDEX, 0),
         (indexKey, _) -> recordKeys.add(KeyCodec.recordOf(indexKey)));
     for (byte[] key : recordKeys) {
       byte[] stored = state.get(key);
@@ -110,7 +110,7 @@ public final class LockTable {
         throw new IllegalStateException("the index names a lock or a decision that is not there");
       }
       RecordKind kind = RecordKind.of(key);
-      kind.track(key, null, kind.parse(stored), this);
+      kind.updateLockTable(key, null, kind.parse(stored), this);
     }
   }
 
@@ -137,7 +137,7 @@ public final class LockTable {
       }
       lockedSlots.set(slot);
     } else {
-      markSlot(slot);
+      updateLockedSlot(slot);
     }
   }
 
@@ -149,31 +149,31 @@ public final class LockTable {
       byAge.remove(old);
     }
     if (after != null) {
-      SlotLock lock = SlotLock.newBuilder().setSlot(slot).setNumber(after.number()).build();
+      SlotLock lock = SlotLock.newBuilder().setSlot(slot).setNumber(after.lockNumber()).build();
       Locks header = new Locks(recordKey, lock, after.createdAtMillis());
       locks.put(recordKey, header);
       byAge.add(header);
     }
-    markSlot(slot);
+    updateLockedSlot(slot);
   }
 
   /** Orders keys as unsigned bytes. Most differ in their slot, which is cheaper to compare. */
   private static int compareKeys(byte[] one, byte[] other) {
     int bySlot =
-        Math.min(one.length, other.length) < KeyCodec.HEAD_BYTES
+        Math.min(one.length, other.length) < KeyCodec.PREFIX_BYTES
             ? 0
             : KeyCodec.slotOf(one) - KeyCodec.slotOf(other);
     return bySlot != 0 ? bySlot : Arrays.compareUnsigned(one, other);
   }
 
-  private void markSlot(int slot) {
+  private void updateLockedSlot(int slot) {
     byte[] first = locks.ceilingKey(KeyCodec.slot(slot));
     lockedSlots.set(slot, first != null && KeyCodec.slotOf(first) == slot);
   }
 
   private void add(KeyLock lock) {
     lockedKeys++;
-    reorder(set -> set.add(lock));
+    updateOrdered(set -> set.add(lock));
     keys.merge(
         lock.key(),
         List.of(lock),
@@ -184,7 +184,7 @@ public final class LockTable {
     lockedKeys--;
     List<KeyLock> held = Objects.requireNonNull(keys.remove(key));
     int index = held.size() == 1 ? 0 : held.stream().map(KeyLock::lock).toList().indexOf(lock);
-    reorder(set -> set.remove(held.get(index)));
+    updateOrdered(set -> set.remove(held.get(index)));
     if (held.size() > 1) {
       List<KeyLock> others = new ArrayList<>(held);
       others.remove(index);
@@ -192,8 +192,8 @@ public final class LockTable {
     }
   }
 
-  private void reorder(Consumer<NavigableSet<KeyLock>> change) {
-    if (ordered != null && changesToKeepOrder-- > 0) {
+  private void updateOrdered(Consumer<NavigableSet<KeyLock>> change) {
+    if (ordered != null && orderedUpdatesLeft-- > 0) {
       change.accept(ordered);
     } else {
       ordered = null;
@@ -212,12 +212,12 @@ public final class LockTable {
    * Returns the key's lock, or null if there is none. In a slot without locks, this costs only a
    * bit test.
    */
-  public @Nullable KeyLock on(int slot, ByteString key) {
+  public @Nullable KeyLock findLock(int slot, ByteString key) {
     if (!lockedSlots.get(slot)) {
       return null;
     }
     List<KeyLock> held = keys.get(key);
-    return held == null ? intents.on(slot, key) : held.getFirst();
+    return held == null ? intents.findLock(slot, key) : held.getFirst();
   }
 
   public boolean hasOrdinaryLock(ByteString key) {
@@ -225,7 +225,7 @@ public final class LockTable {
   }
 
   /** Returns whether a lock keeps the key from expiring. */
-  boolean isLocked(byte[] dataKey) {
+  boolean suspendsExpiry(byte[] dataKey) {
     int slot = KeyCodec.slotOf(dataKey);
     return lockedSlots.get(slot)
         && (hasOrdinaryLock(KeyCodec.userKey(dataKey))
@@ -233,16 +233,16 @@ public final class LockTable {
   }
 
   /** Returns the ordinary locks on the given key and all greater keys, in key order. */
-  public Collection<KeyLock> from(ByteString key) {
+  public Collection<KeyLock> locksFrom(ByteString key) {
     if (ordered == null) {
       ordered = new TreeSet<>(BY_KEY);
       keys.values().forEach(ordered::addAll);
     }
-    changesToKeepOrder = lockedKeys;
-    return ordered.tailSet(before(key), true);
+    orderedUpdatesLeft = lockedKeys;
+    return ordered.tailSet(lowerBound(key), true);
   }
 
-  private static KeyLock before(ByteString key) {
+  private static KeyLock lowerBound(ByteString key) {
     return new KeyLock(key, Attempt.getDefaultInstance(), SlotLock.getDefaultInstance(), false, 0);
   }
 

@@ -24,7 +24,7 @@ public final class PartEdits {
   private PartEdits() {}
 
   /** Returns whether the splices are within the part's bounds, ascending and non-overlapping. */
-  public static boolean fit(List<Splice> splices, int partBytes) {
+  public static boolean areValidSplices(List<Splice> splices, int partBytes) {
     long end = 0;
     for (Splice splice : splices) {
       long offset = Integer.toUnsignedLong(splice.getOffset());
@@ -40,7 +40,7 @@ public final class PartEdits {
    * Returns the part's content after an edit, or null if the edit deletes the part.
    *
    * @param before the old content, which is needed only for splices. These must satisfy {@link
-   *     #fit}
+   *     #areValidSplices}
    */
   public static @Nullable ByteString apply(PartEdit edit, @Nullable ByteString before) {
     if (edit.getSplicesCount() == 0) {

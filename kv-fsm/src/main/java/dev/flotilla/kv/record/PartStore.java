@@ -68,7 +68,7 @@ public final class PartStore {
     long[] bytes = {0};
     state.scanArea(
         KeyCodec.part(slot, id, from),
-        after(slot, id),
+        upperBound(slot, id),
         (key, value) -> {
           bytes[0] += value.length;
           if (!found.isEmpty() && bytes[0] > TxnLimits.LARGE_STEP_BYTES) {
@@ -84,7 +84,7 @@ public final class PartStore {
     return found;
   }
 
-  private static byte[] after(int slot, PartsId id) {
+  private static byte[] upperBound(int slot, PartsId id) {
     return KeyCodec.part(slot, new PartsId(id.revision(), id.ordinal() + 1), 0);
   }
 
@@ -103,10 +103,10 @@ public final class PartStore {
 
   /** Schedules the parts for deletion by the sweep. */
   public void drop(int slot, PartsId id) {
-    records.replace(KeyCodec.garbage(slot, id), null, dueNow(0));
+    records.replace(KeyCodec.garbage(slot, id), null, garbageDueNow(0));
   }
 
-  private GarbageRecord dueNow(long nextPart) {
+  private GarbageRecord garbageDueNow(long nextPart) {
     return new GarbageRecord(Math.max(1, state.clockMillis()), nextPart);
   }
 
@@ -121,20 +121,20 @@ public final class PartStore {
    * all other expired records, so that a large collection does not delay their removal.
    */
   void sweep(byte[] garbageKey) {
-    if (isSpent()) {
+    if (isBudgetExhausted()) {
       return;
     }
     GarbageRecord garbage = GarbageRecord.parse(Objects.requireNonNull(state.get(garbageKey)));
     int slot = KeyCodec.slotOf(garbageKey);
     PartsId id = KeyCodec.partsIdOf(garbageKey);
     List<SlotRecord> found = new ArrayList<>();
-    @Nullable GarbageRecord[] rest = {null};
+    @Nullable GarbageRecord[] remainder = {null};
     state.scanArea(
         KeyCodec.part(slot, id, garbage.nextPart()),
-        after(slot, id),
+        upperBound(slot, id),
         (key, value) -> {
-          if (isSpent()) {
-            rest[0] = dueNow(KeyCodec.partNumberOf(key));
+          if (isBudgetExhausted()) {
+            remainder[0] = garbageDueNow(KeyCodec.partNumberOf(key));
             return false;
           }
           partsLeft--;
@@ -144,10 +144,10 @@ public final class PartStore {
     for (SlotRecord part : found) {
       records.replace(part.key(), PartRecord.parse(Objects.requireNonNull(part.value())), null);
     }
-    records.replace(garbageKey, garbage, rest[0]);
+    records.replace(garbageKey, garbage, remainder[0]);
   }
 
-  private boolean isSpent() {
+  private boolean isBudgetExhausted() {
     return partsLeft <= 0 || bytesLeft <= 0;
   }
 }

@@ -104,7 +104,7 @@ public final class RecordFormat {
    * The format version of a collection's record. Strings keep the encoding that every release
    * writes.
    */
-  static final int TYPED_VERSION = 3;
+  static final int COLLECTION_VERSION = 3;
 
   /** The maximum time to live, which keeps sums of times far from overflow. */
   public static final long MAX_TTL_MILLIS = 100L * 366 * 24 * 3_600 * 1_000;

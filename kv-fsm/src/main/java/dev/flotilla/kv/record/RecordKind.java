@@ -33,7 +33,7 @@ public enum RecordKind {
     }
 
     @Override
-    void expire(ExpiryIndex.Due due, RecordStore store) {
+    void expire(ExpiryIndex.DueEntry due, RecordStore store) {
       store.sessions().sweep(due);
     }
   },
@@ -61,22 +61,24 @@ public enum RecordKind {
     }
 
     @Override
-    void report(byte[] key, @Nullable RecordValue after, RecordStore.KeyChanges changes) {
+    void reportChangedKeys(
+        byte[] key, @Nullable RecordValue after, RecordStore.KeyChanges changes) {
       changes.changed(
           KeyCodec.userKey(key), after instanceof DataRecord record ? record.changeRevision() : 0);
     }
 
     @Override
     public RecordValue restore(byte[] bytes, long oldClockMillis, long ttlShiftMillis) {
-      return DataRecord.parse(bytes).withDeadline(new TtlShift(oldClockMillis, ttlShiftMillis));
+      return DataRecord.parse(bytes)
+          .withShiftedExpiry(new TtlShift(oldClockMillis, ttlShiftMillis));
     }
 
     /**
      * Deletes an expired key. No revision changes, because reads already treat the key as absent.
      */
     @Override
-    void expire(ExpiryIndex.Due due, RecordStore store) {
-      if (store.locks().isLocked(due.recordKey())) {
+    void expire(ExpiryIndex.DueEntry due, RecordStore store) {
+      if (store.locks().suspendsExpiry(due.recordKey())) {
         // Releasing the lock reinserts the entry.
         store.expiry().remove(due.atMillis(), due.recordKey());
         return;
@@ -99,11 +101,11 @@ public enum RecordKind {
 
     @Override
     byte[] indexKey(byte[] key, RecordValue value) {
-      return KeyCodec.unfinished(key);
+      return KeyCodec.txnIndex(key);
     }
 
     @Override
-    void track(
+    void updateLockTable(
         byte[] key, @Nullable RecordValue before, @Nullable RecordValue after, LockTable table) {
       table.replaceLocks(key, (LockRecord) before, (LockRecord) after);
     }
@@ -113,7 +115,8 @@ public enum RecordKind {
      * group and this group finds out only later.
      */
     @Override
-    void report(byte[] key, @Nullable RecordValue after, RecordStore.KeyChanges changes) {
+    void reportChangedKeys(
+        byte[] key, @Nullable RecordValue after, RecordStore.KeyChanges changes) {
       if (after instanceof LockRecord locks) {
         for (LockRecord.Entry entry : locks.entries()) {
           if (entry.writes()) {
@@ -125,7 +128,8 @@ public enum RecordKind {
 
     @Override
     public RecordValue restore(byte[] bytes, long oldClockMillis, long ttlShiftMillis) {
-      return LockRecord.parse(bytes).withDeadlines(new TtlShift(oldClockMillis, ttlShiftMillis));
+      return LockRecord.parse(bytes)
+          .withShiftedExpiry(new TtlShift(oldClockMillis, ttlShiftMillis));
     }
   },
 
@@ -142,7 +146,8 @@ public enum RecordKind {
     }
 
     @Override
-    void report(byte[] key, @Nullable RecordValue after, RecordStore.KeyChanges changes) {
+    void reportChangedKeys(
+        byte[] key, @Nullable RecordValue after, RecordStore.KeyChanges changes) {
       if (after instanceof IntentRecord intent && intent.entry().writes()) {
         changes.changed(KeyCodec.keyOfIntent(key), intent.lock().number());
       }
@@ -151,7 +156,8 @@ public enum RecordKind {
     @Override
     public RecordValue restore(byte[] bytes, long oldClockMillis, long ttlShiftMillis) {
       IntentRecord intent = IntentRecord.parse(bytes);
-      return intent.with(intent.lock().withDeadlines(new TtlShift(oldClockMillis, ttlShiftMillis)));
+      return intent.withLock(
+          intent.lock().withShiftedExpiry(new TtlShift(oldClockMillis, ttlShiftMillis)));
     }
   },
 
@@ -164,11 +170,11 @@ public enum RecordKind {
 
     @Override
     byte[] indexKey(byte[] key, RecordValue value) {
-      return KeyCodec.unfinished(key);
+      return KeyCodec.txnIndex(key);
     }
 
     @Override
-    void track(
+    void updateLockTable(
         byte[] key, @Nullable RecordValue before, @Nullable RecordValue after, LockTable table) {
       table.replaceHeader(key, (IntentHeader) after);
     }
@@ -183,11 +189,11 @@ public enum RecordKind {
 
     @Override
     byte[] indexKey(byte[] key, RecordValue value) {
-      return KeyCodec.unfinished(key);
+      return KeyCodec.txnIndex(key);
     }
 
     @Override
-    void track(
+    void updateLockTable(
         byte[] key, @Nullable RecordValue before, @Nullable RecordValue after, LockTable table) {
       table.replaceDecision(key, (DecisionRecord) after);
     }
@@ -222,7 +228,7 @@ public enum RecordKind {
     }
 
     @Override
-    void expire(ExpiryIndex.Due due, RecordStore store) {
+    void expire(ExpiryIndex.DueEntry due, RecordStore store) {
       store.parts().sweep(due.recordKey());
     }
   };
@@ -293,14 +299,14 @@ public enum RecordKind {
   /**
    * Updates the lock table when a record is replaced. A null value means that the record is absent.
    */
-  void track(
+  void updateLockTable(
       byte[] key, @Nullable RecordValue before, @Nullable RecordValue after, LockTable table) {}
 
   /**
    * Reports the user keys that are affected by replacing a record. {@code after} is null for a
    * delete.
    */
-  void report(byte[] key, @Nullable RecordValue after, RecordStore.KeyChanges changes) {}
+  void reportChangedKeys(byte[] key, @Nullable RecordValue after, RecordStore.KeyChanges changes) {}
 
   /**
    * Returns whether such a record and its index entry usually exist only during one two-phase
@@ -329,7 +335,7 @@ public enum RecordKind {
   }
 
   /** Handles a record whose entry in the expiry index is due, and removes or moves that entry. */
-  void expire(ExpiryIndex.Due due, RecordStore store) {
+  void expire(ExpiryIndex.DueEntry due, RecordStore store) {
     throw new IllegalStateException("the expiry index names an unknown record");
   }
 

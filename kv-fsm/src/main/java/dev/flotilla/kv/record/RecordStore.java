@@ -35,8 +35,8 @@ public final class RecordStore {
   private final SessionTable sessions;
   private final LockTable locks;
   private final PartStore parts;
-  private final Summaries summaries;
-  private final KeyListener keys;
+  private final RecordSummaries summaries;
+  private final KeyListener keyListener;
   private final BiConsumer<byte[], DataRecord> onExpired;
   private final KeyChanges changes;
 
@@ -51,8 +51,8 @@ public final class RecordStore {
       ExpiryIndex expiry,
       SessionTable sessions,
       LockTable locks,
-      Summaries summaries,
-      KeyListener keys,
+      RecordSummaries summaries,
+      KeyListener keyListener,
       BiConsumer<byte[], DataRecord> onExpired,
       KeyChanges changes) {
     this.changes = changes;
@@ -61,7 +61,7 @@ public final class RecordStore {
     this.sessions = sessions;
     this.locks = locks;
     this.summaries = summaries;
-    this.keys = keys;
+    this.keyListener = keyListener;
     this.onExpired = onExpired;
     parts = new PartStore(state, this);
   }
@@ -119,16 +119,16 @@ public final class RecordStore {
   public long replace(byte[] key, @Nullable RecordValue before, @Nullable RecordValue after) {
     RecordKind kind = RecordKind.of(key);
     if (kind == RecordKind.DATA) {
-      keys.replacing(key, (DataRecord) before, (DataRecord) after);
+      keyListener.beforeReplace(key, (DataRecord) before, (DataRecord) after);
     }
     if (before != null) {
-      state.count(-kind.countedKeys(), -kind.countedBytes(key, before));
+      state.adjustCounts(-kind.countedKeys(), -kind.countedBytes(key, before));
       if (before.expiresAtMillis() != 0) {
         expiry.remove(before.expiresAtMillis(), key);
       }
     }
     if (after != null) {
-      state.count(kind.countedKeys(), kind.countedBytes(key, after));
+      state.adjustCounts(kind.countedKeys(), kind.countedBytes(key, after));
       if (after.expiresAtMillis() != 0) {
         expiry.add(after.expiresAtMillis(), key);
       }
@@ -140,9 +140,9 @@ public final class RecordStore {
           before == null ? null : kind.indexKey(key, before),
           after == null ? null : kind.indexKey(key, after));
     }
-    kind.track(key, before, after, locks);
+    kind.updateLockTable(key, before, after, locks);
     summaries.replace(key, before, after);
-    kind.report(key, after, changes);
+    kind.reportChangedKeys(key, after, changes);
     RecordHash hash = before == null ? null : before.hash();
     byte[] bytes = after == null ? null : after.bytes();
     return kind.isShortLived()
@@ -174,7 +174,7 @@ public final class RecordStore {
   }
 
   /** Handles a record whose entry in the expiry index is due. */
-  public void expire(ExpiryIndex.Due due) {
+  public void expire(ExpiryIndex.DueEntry due) {
     RecordKind.of(due.recordKey()).expire(due, this);
   }
 

@@ -35,8 +35,8 @@ public record SlotRecord(byte[] key, byte @Nullable [] value) {
 
   /** Returns the exact encoded size, so that a page's buffer need not be resized or copied. */
   private int encodedBytes() {
-    int ofValue = value == null ? 0 : RecordWriter.sizeOf(value.length) + value.length;
-    return RecordWriter.sizeOf(key.length) + key.length + 1 + ofValue;
+    int valueBytes = value == null ? 0 : RecordWriter.sizeOf(value.length) + value.length;
+    return RecordWriter.sizeOf(key.length) + key.length + 1 + valueBytes;
   }
 
   public static ByteString encode(List<SlotRecord> records) {

@@ -41,7 +41,7 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
    * The minimum interval between expiry ticks in an idle group. An expired record may remain stored
    * until the next tick.
    */
-  private static final long WAKE_STEP_MILLIS = 100;
+  private static final long MIN_TICK_INTERVAL_MILLIS = 100;
 
   private final KvEngine engine;
   private final S state;
@@ -52,7 +52,7 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
 
   private boolean failed;
 
-  private boolean reclaimWanted;
+  private boolean reclaimRequested;
 
   /** Loads the state from the engine. Closing the state machine closes the engine. */
   protected EngineStateMachine(KvEngine engine, Function<KvEngine, S> load) {
@@ -89,7 +89,7 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
   }
 
   /** Called after the entry's timestamp has advanced the clock, before the sweep. */
-  protected void begin(CommittedEntry entry) {}
+  protected void beginEntry(CommittedEntry entry) {}
 
   /**
    * Returns whether ticks, rather than clients' entries, remove most expired records. Each removal
@@ -103,7 +103,7 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
   }
 
   /** Handles a record whose entry in the expiry index is due. */
-  protected abstract void sweep(ExpiryIndex.Due due);
+  protected abstract void sweep(ExpiryIndex.DueEntry due);
 
   /**
    * Executes a command. Never throws for any client input, because an exception stops the replica.
@@ -112,15 +112,15 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
    */
   protected abstract byte[] execute(byte[] command, boolean fromClient);
 
-  protected abstract byte[] answer(byte[] query, long groupMillis);
+  protected abstract byte[] executeQuery(byte[] query, long groupMillis);
 
   /** Requests that the engine reclaim disk space once the current apply batch is committed. */
   protected final void reclaimSpace() {
-    reclaimWanted = true;
+    reclaimRequested = true;
   }
 
   /** Called when the committed state has changed. */
-  protected abstract void changed();
+  protected abstract void onStateChanged();
 
   @Override
   public final AppliedPosition applied() {
@@ -135,7 +135,7 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
     }
     // The flag stays set if the batch fails, because half of its changes may be buffered.
     failed = true;
-    engine.willRead(() -> likelyReads(entries));
+    engine.prefetch(() -> likelyReads(entries));
     List<List<byte[]>> results = new ArrayList<>(entries.size());
     AppliedPosition position = state.applied();
     for (CommittedEntry entry : entries) {
@@ -156,9 +156,9 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
       failed = false;
       throw e;
     }
-    changed();
-    if (reclaimWanted) {
-      reclaimWanted = false;
+    onStateChanged();
+    if (reclaimRequested) {
+      reclaimRequested = false;
       engine.reclaimSpace();
     }
     failed = false;
@@ -167,7 +167,7 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
 
   private List<byte[]> applyEntry(CommittedEntry entry) {
     state.advanceClock(entry.stampMillis());
-    begin(entry);
+    beginEntry(entry);
     boolean sweepsAfterwards = hasBackgroundExpiry() && entry.fromClients();
     if (sweepsAfterwards) {
       sweepUpTo(CLIENT_SWEEP_LIMIT);
@@ -187,7 +187,7 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
   }
 
   private void sweepUpTo(int records) {
-    for (ExpiryIndex.Due due : expiry.due(state.clockMillis(), records)) {
+    for (ExpiryIndex.DueEntry due : expiry.due(state.clockMillis(), records)) {
       sweep(due);
     }
   }
@@ -195,7 +195,7 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
   @Override
   public final byte[] query(byte[] query, long groupMillis) {
     checkUsable();
-    return answer(query, groupMillis);
+    return executeQuery(query, groupMillis);
   }
 
   @Override
@@ -233,7 +233,7 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
     }
     state.load();
     expiry.load();
-    changed();
+    onStateChanged();
     durable = state.applied();
     failed = false;
   }
@@ -271,7 +271,10 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
       // The last sweep reached its limit and left expired records.
       return Optional.of(new Wake(0, tick.apply(state.applied().index())));
     }
-    long rounded = (atMillis + WAKE_STEP_MILLIS - 1) / WAKE_STEP_MILLIS * WAKE_STEP_MILLIS;
+    long rounded =
+        (atMillis + MIN_TICK_INTERVAL_MILLIS - 1)
+            / MIN_TICK_INTERVAL_MILLIS
+            * MIN_TICK_INTERVAL_MILLIS;
     return Optional.of(new Wake(rounded, tick.apply(0)));
   }
 

@@ -9,7 +9,7 @@ package dev.flotilla.kv.state;
  * That happens for one in 4 billion reused numbers. The fingerprint does not resist deliberate
  * collisions, which is why client ids are secret.
  */
-public record ExecutedCommand(int fingerprint, byte[] answer) {
+public record ExecutedCommand(int fingerprint, byte[] response) {
   /**
    * The fingerprint of commands migrated from storage format 1, which had no fingerprints. This
    * value matches every command.
@@ -27,9 +27,9 @@ public record ExecutedCommand(int fingerprint, byte[] answer) {
 
   public byte[] encode() {
     long unsigned = Integer.toUnsignedLong(fingerprint);
-    return new RecordWriter(RecordWriter.sizeOf(unsigned) + answer.length)
+    return new RecordWriter(RecordWriter.sizeOf(unsigned) + response.length)
         .writeNumber(unsigned)
-        .writeBytes(answer)
+        .writeBytes(response)
         .toArray();
   }
 }

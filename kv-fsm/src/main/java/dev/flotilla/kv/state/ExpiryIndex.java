@@ -15,11 +15,11 @@ public final class ExpiryIndex {
   private static final byte[] EMPTY = new byte[0];
 
   /** An index entry whose expiry time has been reached. */
-  public record Due(long atMillis, byte[] recordKey) {}
+  public record DueEntry(long atMillis, byte[] recordKey) {}
 
   /** A listener that is called before an entry is added ({@code present} is true) or removed. */
   public interface Listener {
-    void changing(byte[] indexKey, boolean present);
+    void beforeChange(byte[] indexKey, boolean present);
   }
 
   private final WriteBatch staged;
@@ -55,7 +55,7 @@ public final class ExpiryIndex {
   public void add(long atMillis, byte[] recordKey) {
     additions++;
     byte[] key = RecordKeys.expiry(atMillis, recordKey);
-    listener.changing(key, true);
+    listener.beforeChange(key, true);
     staged.putNew(key, EMPTY);
     if (atMillis <= floorMillis) {
       floorMillis = atMillis;
@@ -65,7 +65,7 @@ public final class ExpiryIndex {
 
   public void remove(long atMillis, byte[] recordKey) {
     byte[] key = RecordKeys.expiry(atMillis, recordKey);
-    listener.changing(key, false);
+    listener.beforeChange(key, false);
     staged.delete(key);
     if (atMillis == floorMillis) {
       floorExact = false;
@@ -73,11 +73,11 @@ public final class ExpiryIndex {
   }
 
   /** Returns up to {@code limit} entries that have expired at the given time, earliest first. */
-  public List<Due> due(long clockMillis, int limit) {
+  public List<DueEntry> due(long clockMillis, int limit) {
     if (clockMillis < floorMillis) {
       return List.of();
     }
-    List<Due> due = new ArrayList<>();
+    List<DueEntry> due = new ArrayList<>();
     floorExact = true;
     long from = floorMillis;
     floorMillis = Long.MAX_VALUE;
@@ -90,7 +90,7 @@ public final class ExpiryIndex {
           if (atMillis > clockMillis || due.size() == limit) {
             return false;
           }
-          due.add(new Due(atMillis, RecordKeys.expiringRecord(key)));
+          due.add(new DueEntry(atMillis, RecordKeys.expiringRecord(key)));
           return true;
         });
     return due;

@@ -22,7 +22,7 @@ public final class RecordKeys {
 
   static final byte[] HEADER = group(0x00);
 
-  private static final int EXPIRY_HEAD_BYTES = 10;
+  private static final int EXPIRY_PREFIX_BYTES = 10;
 
   private RecordKeys() {}
 
@@ -37,7 +37,7 @@ public final class RecordKeys {
   public static byte[] expiry(long atMillis, byte[] recordKey) {
     byte[] key = allocate(EXPIRY, Long.BYTES + recordKey.length);
     putLong(key, 2, atMillis);
-    System.arraycopy(recordKey, 0, key, EXPIRY_HEAD_BYTES, recordKey.length);
+    System.arraycopy(recordKey, 0, key, EXPIRY_PREFIX_BYTES, recordKey.length);
     return key;
   }
 
@@ -46,7 +46,7 @@ public final class RecordKeys {
   }
 
   public static byte[] expiringRecord(byte[] indexKey) {
-    return Arrays.copyOfRange(indexKey, EXPIRY_HEAD_BYTES, indexKey.length);
+    return Arrays.copyOfRange(indexKey, EXPIRY_PREFIX_BYTES, indexKey.length);
   }
 
   public static int area(byte[] key) {
@@ -58,9 +58,9 @@ public final class RecordKeys {
     return area == GROUP ? null : allocate(area + 1, 0);
   }
 
-  /** Allocates a key that begins with the area, followed by {@code moreBytes} zero bytes. */
-  public static byte[] allocate(int area, int moreBytes) {
-    byte[] key = new byte[2 + moreBytes];
+  /** Allocates a key that begins with the area, followed by {@code suffixBytes} zero bytes. */
+  public static byte[] allocate(int area, int suffixBytes) {
+    byte[] key = new byte[2 + suffixBytes];
     key[0] = (byte) (area >>> 8);
     key[1] = (byte) area;
     return key;

@@ -35,9 +35,9 @@ public final class RecordReader {
   public long readNumber() {
     long value = 0;
     for (int shift = 0; shift < 63; shift += 7) {
-      int group = readByte();
-      value |= (long) (group & 0x7F) << shift;
-      if (group < 0x80) {
+      int nextByte = readByte();
+      value |= (long) (nextByte & 0x7F) << shift;
+      if (nextByte < 0x80) {
         return value;
       }
     }

@@ -25,9 +25,9 @@ public abstract class ReplicatedState {
   private long digest;
   private long keys;
   private long keyBytes;
-  private long digestAtMark;
-  private long keysAtMark;
-  private long keyBytesAtMark;
+  private long savedDigest;
+  private long savedKeys;
+  private long savedKeyBytes;
 
   protected ReplicatedState(KvEngine engine) {
     staged = new WriteBatch(engine);
@@ -67,19 +67,19 @@ public abstract class ReplicatedState {
   }
 
   /** Sets a savepoint for {@link #rollback}, which is valid until the next savepoint or commit. */
-  public void mark() {
-    staged.mark();
-    digestAtMark = digest;
-    keysAtMark = keys;
-    keyBytesAtMark = keyBytes;
+  public void setSavepoint() {
+    staged.setSavepoint();
+    savedDigest = digest;
+    savedKeys = keys;
+    savedKeyBytes = keyBytes;
   }
 
   /** Undoes all changes since the savepoint. */
   public void rollback() {
     staged.rollback();
-    digest = digestAtMark;
-    keys = keysAtMark;
-    keyBytes = keyBytesAtMark;
+    digest = savedDigest;
+    keys = savedKeys;
+    keyBytes = savedKeyBytes;
   }
 
   public final WriteBatch staged() {
@@ -129,10 +129,10 @@ public abstract class ReplicatedState {
   /** Like {@link #replace}, but needs only the hash and size of the old record. */
   public final long replaceHashed(
       byte[] key, @Nullable RecordHash before, byte @Nullable [] after) {
-    long change = StateDigest.replacing(key, before, after);
+    long change = StateDigest.changeFromHash(key, before, after);
     digest += change;
     if (before != null) {
-      staged.free(
+      staged.addFreedBytes(
           after == null ? key.length + before.bytes() : Math.max(0, before.bytes() - after.length));
     }
     if (after == null) {
@@ -142,7 +142,7 @@ public abstract class ReplicatedState {
     } else {
       staged.put(key, after);
     }
-    replaced(key, after, change);
+    onReplaced(key, after, change);
     return change;
   }
 
@@ -153,19 +153,19 @@ public abstract class ReplicatedState {
    */
   public final long replaceShortLived(
       byte[] key, @Nullable RecordHash before, byte @Nullable [] after) {
-    long change = StateDigest.replacing(key, before, after);
+    long change = StateDigest.changeFromHash(key, before, after);
     digest += change;
     if (before == null && after != null) {
       staged.putShortLived(key, after);
     } else {
       staged.put(key, after == null ? KvEngine.ABSENT : after);
     }
-    replaced(key, after, change);
+    onReplaced(key, after, change);
     return change;
   }
 
   /** Called for every {@link #replace}. */
-  protected void replaced(byte[] key, byte @Nullable [] after, long digestChange) {}
+  protected void onReplaced(byte[] key, byte @Nullable [] after, long digestChange) {}
 
   /** Returns the sum of the hashes of all replicated records. */
   public final long digest() {
@@ -181,9 +181,9 @@ public abstract class ReplicatedState {
   }
 
   /** Adds to the number of keys and to the size of keys and values. */
-  public final void count(int moreKeys, long moreBytes) {
-    keys += moreKeys;
-    keyBytes += moreBytes;
+  public final void adjustCounts(int keysDelta, long bytesDelta) {
+    keys += keysDelta;
+    keyBytes += bytesDelta;
   }
 
   public final long keys() {
@@ -195,8 +195,8 @@ public abstract class ReplicatedState {
   }
 
   /** Advances the replicated clock to the leader's timestamp. The clock never moves backwards. */
-  public final void advanceClock(long stampMillis) {
-    clockMillis = Math.max(clockMillis, Math.min(stampMillis, MAX_CLOCK_MILLIS));
+  public final void advanceClock(long timestampMillis) {
+    clockMillis = Math.max(clockMillis, Math.min(timestampMillis, MAX_CLOCK_MILLIS));
   }
 
   public final long clockMillis() {
@@ -214,7 +214,7 @@ public abstract class ReplicatedState {
    */
   public final void commit(AppliedPosition position) {
     beforeCommit.forEach(Runnable::run);
-    committing();
+    onCommit();
     RecordWriter header =
         new RecordWriter(80)
             .writeByte(VERSION)
@@ -231,7 +231,7 @@ public abstract class ReplicatedState {
   }
 
   /** Called by each commit, once the digest is final. */
-  protected void committing() {}
+  protected void onCommit() {}
 
   /** Registers a hook that stages frequently changing records once per commit. */
   public final void beforeCommit(Runnable action) {

@@ -22,7 +22,7 @@ public final class Session {
    */
   private static final int MAX_BYTES = 1 << 20;
 
-  private final NavigableMap<Long, byte[]> answers = new TreeMap<>();
+  private final NavigableMap<Long, byte[]> responses = new TreeMap<>();
   private long lastActiveMillis;
   private long indexedAtMillis;
   private long floor = 1;
@@ -55,17 +55,17 @@ public final class Session {
 
   public byte[] encode() {
     RecordWriter writer =
-        new RecordWriter(24 + 8 * answers.size())
+        new RecordWriter(24 + 8 * responses.size())
             .writeByte(VERSION)
             .writeNumber(lastActiveMillis)
             .writeNumber(indexedAtMillis)
             .writeNumber(floor)
-            .writeNumber(answers.size());
+            .writeNumber(responses.size());
     long previous = floor;
-    for (Map.Entry<Long, byte[]> answer : answers.entrySet()) {
-      writer.writeNumber(answer.getKey() - previous);
-      writer.writeNumber(answer.getValue().length).writeBytes(answer.getValue());
-      previous = answer.getKey();
+    for (Map.Entry<Long, byte[]> response : responses.entrySet()) {
+      writer.writeNumber(response.getKey() - previous);
+      writer.writeNumber(response.getValue().length).writeBytes(response.getValue());
+      previous = response.getKey();
     }
     return writer.toArray();
   }
@@ -82,17 +82,17 @@ public final class Session {
     return indexedAtMillis;
   }
 
-  void reindexed(long atMillis) {
+  void setIndexedAtMillis(long atMillis) {
     indexedAtMillis = atMillis;
   }
 
   /** Returns whether the command's response has been acknowledged or dropped. */
-  public boolean isOver(long seq) {
+  public boolean isBelowFloor(long seq) {
     return seq < floor;
   }
 
-  public byte @Nullable [] answer(long seq) {
-    return answers.get(seq);
+  public byte @Nullable [] response(long seq) {
+    return responses.get(seq);
   }
 
   /**
@@ -100,12 +100,13 @@ public final class Session {
    * rises above it. A client avoids this by acknowledging responses or by having fewer commands in
    * flight.
    */
-  public void remember(long seq, byte[] answer, long ackedBelow, int window, long clockMillis) {
+  public void addResponse(
+      long seq, byte[] response, long ackedBelow, int window, long clockMillis) {
     lastActiveMillis = clockMillis;
-    put(seq, answer);
+    put(seq, response);
     raiseFloor(ackedBelow);
-    while (answers.size() > window || (bytes > MAX_BYTES && answers.size() > 1)) {
-      raiseFloor(answers.firstKey() + 1);
+    while (responses.size() > window || (bytes > MAX_BYTES && responses.size() > 1)) {
+      raiseFloor(responses.firstKey() + 1);
     }
   }
 
@@ -114,21 +115,21 @@ public final class Session {
    * rejected and later ones are executed.
    */
   void retire() {
-    if (!answers.isEmpty()) {
-      raiseFloor(answers.lastKey() + 1);
+    if (!responses.isEmpty()) {
+      raiseFloor(responses.lastKey() + 1);
     }
   }
 
-  private void put(long seq, byte[] answer) {
-    answers.put(seq, answer);
-    bytes += answer.length;
+  private void put(long seq, byte[] response) {
+    responses.put(seq, response);
+    bytes += response.length;
   }
 
   private void raiseFloor(long to) {
     if (to > floor) {
       floor = to;
-      while (!answers.isEmpty() && answers.firstKey() < to) {
-        bytes -= answers.pollFirstEntry().getValue().length;
+      while (!responses.isEmpty() && responses.firstKey() < to) {
+        bytes -= responses.pollFirstEntry().getValue().length;
       }
     }
   }

@@ -41,7 +41,7 @@ public final class SessionTable {
    * Sessions used by the current apply. Cached so that a large session is read and written once per
    * batch instead of once per command.
    */
-  private final SequencedMap<ByteBuffer, CachedSession> open = new LinkedHashMap<>();
+  private final SequencedMap<ByteBuffer, CachedSession> cache = new LinkedHashMap<>();
 
   /**
    * Creates the table.
@@ -72,7 +72,7 @@ public final class SessionTable {
   public sealed interface Answer {}
 
   /** The command's result, either from executing it or from the session. */
-  public record Given(byte[] bytes) implements Answer {}
+  public record Completed(byte[] bytes) implements Answer {}
 
   /** The command was not executed this time, and it is unknown whether it was executed earlier. */
   public record Expired() implements Answer {}
@@ -81,38 +81,38 @@ public final class SessionTable {
   public record Invalid(String reason) implements Answer {}
 
   /** Executes the command, or returns the stored response if the command is a duplicate. */
-  public Answer once(NumberedCommand command, Supplier<byte[]> effect) {
+  public Answer executeOnce(NumberedCommand command, Supplier<byte[]> effect) {
     if (!command.isInRange()) {
       return OUT_OF_RANGE;
     }
     CachedSession found = find(command.session());
-    Answer earlier = earlier(command, found);
-    if (earlier != null) {
-      return earlier;
+    Answer previous = findPrevious(command, found);
+    if (previous != null) {
+      return previous;
     }
-    byte[] answer = effect.get();
-    remember(found, command, new ExecutedCommand(command.fingerprint(), answer).encode());
-    return new Given(answer);
+    byte[] response = effect.get();
+    storeResponse(found, command, new ExecutedCommand(command.fingerprint(), response).encode());
+    return new Completed(response);
   }
 
   /**
-   * Returns the response that {@link #once} would give without executing the command, or null if
-   * the command is new.
+   * Returns the response that {@link #executeOnce} would give without executing the command, or
+   * null if the command is new.
    */
-  public @Nullable Answer earlier(NumberedCommand command) {
-    return command.isInRange() ? earlier(command, find(command.session())) : OUT_OF_RANGE;
+  public @Nullable Answer findPrevious(NumberedCommand command) {
+    return command.isInRange() ? findPrevious(command, find(command.session())) : OUT_OF_RANGE;
   }
 
-  private static @Nullable Answer earlier(NumberedCommand command, CachedSession found) {
+  private static @Nullable Answer findPrevious(NumberedCommand command, CachedSession found) {
     long seq = command.seq();
-    if (seq < command.ackedBelow() || found.session.isOver(seq)) {
+    if (seq < command.ackedBelow() || found.session.isBelowFloor(seq)) {
       return new Expired();
     }
-    byte[] record = found.session.answer(seq);
+    byte[] record = found.session.response(seq);
     if (record != null) {
       ExecutedCommand before = ExecutedCommand.decode(record);
       return before.matches(command.fingerprint())
-          ? new Given(before.answer())
+          ? new Completed(before.response())
           : new Invalid(
               "this client has sent another command with the number "
                   + seq
@@ -136,7 +136,7 @@ public final class SessionTable {
 
   private CachedSession find(byte[] key) {
     ByteBuffer id = ByteBuffer.wrap(key);
-    CachedSession found = open.get(id);
+    CachedSession found = cache.get(id);
     if (found != null) {
       if (state.clockMillis() < retiredAt(found.session)) {
         return found;
@@ -144,7 +144,7 @@ public final class SessionTable {
       stage(key, found);
     }
     found = read(key);
-    open.put(id, found);
+    cache.put(id, found);
     return found;
   }
 
@@ -164,16 +164,16 @@ public final class SessionTable {
     return new CachedSession(record, session);
   }
 
-  private void remember(CachedSession found, NumberedCommand command, byte[] answer) {
+  private void storeResponse(CachedSession found, NumberedCommand command, byte[] response) {
     Session session = found.session;
-    session.remember(
+    session.addResponse(
         command.seq(),
-        answer,
+        response,
         command.ackedBelow(),
         limits.get().sessionWindow(),
         state.clockMillis());
     if (found.record == null && !found.changed) {
-      index(command.session(), session, retiredAt(session));
+      scheduleExpiry(command.session(), session, retiredAt(session));
     }
     found.changed = true;
   }
@@ -189,8 +189,8 @@ public final class SessionTable {
    * each commit.
    */
   public void flush() {
-    while (!open.isEmpty()) {
-      Map.Entry<ByteBuffer, CachedSession> first = open.pollFirstEntry();
+    while (!cache.isEmpty()) {
+      Map.Entry<ByteBuffer, CachedSession> first = cache.pollFirstEntry();
       stage(first.getKey().array(), first.getValue());
     }
   }
@@ -200,8 +200,8 @@ public final class SessionTable {
    * because doing so would double their writes. An entry may therefore be due early, and is then
    * rescheduled.
    */
-  public void sweep(ExpiryIndex.Due due) {
-    stage(due.recordKey(), open.remove(ByteBuffer.wrap(due.recordKey())));
+  public void sweep(ExpiryIndex.DueEntry due) {
+    stage(due.recordKey(), cache.remove(ByteBuffer.wrap(due.recordKey())));
     byte[] record = state.get(due.recordKey());
     if (record == null) {
       throw new IllegalStateException("the expiry index names a session that is not there");
@@ -215,9 +215,9 @@ public final class SessionTable {
     }
     if (clockMillis >= retiredAt(session)) {
       session.retire();
-      index(due.recordKey(), session, forgottenAt(session));
+      scheduleExpiry(due.recordKey(), session, forgottenAt(session));
     } else {
-      index(due.recordKey(), session, retiredAt(session));
+      scheduleExpiry(due.recordKey(), session, retiredAt(session));
     }
     state.replace(due.recordKey(), record, session.encode());
   }
@@ -226,10 +226,10 @@ public final class SessionTable {
    * Adds the session to the expiry index. The time is rounded up to a multiple of an eighth of
    * {@code sessionTtl}, so that one log entry sweeps many sessions.
    */
-  private void index(byte[] key, Session session, long dueMillis) {
+  private void scheduleExpiry(byte[] key, Session session, long dueMillis) {
     long step = Math.max(1, limits.get().sessionTtlMillis() / 8);
     long atMillis = (dueMillis + step - 1) / step * step;
-    session.reindexed(atMillis);
+    session.setIndexedAtMillis(atMillis);
     expiry.add(atMillis, key);
   }
 

@@ -19,10 +19,10 @@ public final class StateDigest {
    * is absent.
    */
   public static long change(byte[] key, byte @Nullable [] before, byte @Nullable [] after) {
-    return replacing(key, before == null ? null : RecordHash.of(before), after);
+    return changeFromHash(key, before == null ? null : RecordHash.of(before), after);
   }
 
-  static long replacing(byte[] key, @Nullable RecordHash before, byte @Nullable [] after) {
+  static long changeFromHash(byte[] key, @Nullable RecordHash before, byte @Nullable [] after) {
     long keyHash = XXH3.hashBytesToLong(key);
     long change = 0;
     if (before != null) {

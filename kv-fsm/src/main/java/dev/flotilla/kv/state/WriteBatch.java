@@ -41,7 +41,7 @@ public final class WriteBatch implements KvEngine.KvWrites {
   /** The keys passed to {@link #putShortLived}, compared by identity, or null if there are none. */
   private @Nullable Set<byte[]> shortLivedKeys;
 
-  private boolean marked;
+  private boolean hasSavepoint;
   private long freedBytes;
   private long newBytes;
 
@@ -59,7 +59,7 @@ public final class WriteBatch implements KvEngine.KvWrites {
 
   public void put(byte[] key, byte[] value) {
     byte[] before = areaOf(key).put(key, value);
-    if (marked) {
+    if (hasSavepoint) {
       changedKeys.add(key);
       changedValues.add(before);
     }
@@ -95,8 +95,8 @@ public final class WriteBatch implements KvEngine.KvWrites {
   }
 
   /** Sets a savepoint for {@link #rollback}. */
-  void mark() {
-    marked = true;
+  void setSavepoint() {
+    hasSavepoint = true;
     changedKeys.clear();
     changedValues.clear();
   }
@@ -111,7 +111,7 @@ public final class WriteBatch implements KvEngine.KvWrites {
         areaOf(key).put(key, before);
       }
     }
-    mark();
+    setSavepoint();
   }
 
   /**
@@ -133,7 +133,7 @@ public final class WriteBatch implements KvEngine.KvWrites {
   }
 
   /** Records that the staged changes make this many stored bytes obsolete. */
-  void free(long bytes) {
+  void addFreedBytes(long bytes) {
     freedBytes += bytes;
   }
 
@@ -159,7 +159,7 @@ public final class WriteBatch implements KvEngine.KvWrites {
 
   void commit() {
     engine.write(this);
-    engine.freed(freedBytes);
+    engine.recordFreedBytes(freedBytes);
     discard();
   }
 
@@ -167,7 +167,7 @@ public final class WriteBatch implements KvEngine.KvWrites {
     freedBytes = 0;
     newBytes = 0;
     shortLivedKeys = null;
-    marked = false;
+    hasSavepoint = false;
     changedKeys.clear();
     changedValues.clear();
     // A new map is cheaper, because the cost of clear() depends on the largest batch so far.

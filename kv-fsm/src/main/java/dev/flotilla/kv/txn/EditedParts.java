@@ -47,7 +47,7 @@ final class EditedParts {
     ByteString before = null;
     if (edit.getSplicesCount() > 0) {
       before = get(edit.getNumber());
-      if (before == null || !PartEdits.fit(edit.getSplicesList(), before.size())) {
+      if (before == null || !PartEdits.areValidSplices(edit.getSplicesList(), before.size())) {
         return "the splices do not fit the part " + Long.toUnsignedString(edit.getNumber());
       }
       rewritten.accept(before.size());

@@ -34,28 +34,29 @@ public final class ParticipantSteps {
   }
 
   public CommandResult prepare(Prepare prepare) {
-    String problem = StepChecks.of(prepare);
+    String problem = StepChecks.validate(prepare);
     if (problem != null) {
       return StepChecks.invalid(problem);
     }
-    PartDraft draft =
-        new PartDraft(group, records, prepare.getPart(), prepare.getKeep(), group.clockMillis());
-    CommandResult refusal = draft.admit();
-    refusal = refusal != null ? refusal : draft.blocked(_ -> true);
+    SubTransaction subTxn =
+        new SubTransaction(
+            group, records, prepare.getPart(), prepare.getKeep(), group.clockMillis());
+    CommandResult refusal = subTxn.validate();
+    refusal = refusal != null ? refusal : subTxn.checkLockConflicts(_ -> true);
     if (refusal != null) {
       return refusal;
     }
     LockTable table = records.locks();
-    if (table.ordinaryLocks() + draft.keyCount() > TxnLimits.MAX_LOCKED_KEYS
-        || table.lockedKeyBytes() + draft.keyBytes() > MAX_LOCKED_KEY_BYTES) {
+    if (table.ordinaryLocks() + subTxn.keyCount() > TxnLimits.MAX_LOCKED_KEYS
+        || table.lockedKeyBytes() + subTxn.keyBytes() > MAX_LOCKED_KEY_BYTES) {
       return CommandResult.newBuilder().setStatus(Status.STATUS_TOO_MANY_LOCKS).build();
     }
-    CommandResult evaluated = draft.evaluate();
+    CommandResult evaluated = subTxn.evaluate();
     if (evaluated.hasFailedOp()) {
       return evaluated;
     }
-    group.claims().end(prepare.getClaim());
-    return lock(prepare.getAttempt(), draft.locks(), evaluated);
+    group.reservations().release(prepare.getClaim());
+    return lock(prepare.getAttempt(), subTxn.locks(), evaluated);
   }
 
   private CommandResult lock(
@@ -77,13 +78,13 @@ public final class ParticipantSteps {
   }
 
   public CommandResult resolve(Resolve resolve) {
-    String problem = StepChecks.of(resolve.getAttempt(), resolve.getLocksList());
+    String problem = StepChecks.validate(resolve.getAttempt(), resolve.getLocksList());
     if (problem != null) {
       return StepChecks.invalid(problem);
     }
     for (SlotLock listed : resolve.getLocksList()) {
       if (!group.serves(listed.getSlot())) {
-        return group.refusal(listed.getSlot());
+        return group.notServedResult(listed.getSlot());
       }
     }
     for (SlotLock listed : resolve.getLocksList()) {
@@ -93,7 +94,7 @@ public final class ParticipantSteps {
         // A lock taken by a delayed duplicate of the Prepare has a different number, and is
         // dropped.
         boolean commits = listed.getNumber() == locks.number();
-        end(key, locks, commits);
+        resolveLocks(key, locks, commits);
         group.raiseRevision(listed.getSlot());
       }
     }
@@ -104,10 +105,10 @@ public final class ParticipantSteps {
    * Deletes a lock record. If the transaction has committed, its writes take effect with the
    * revision and time of the Prepare.
    */
-  public void end(byte[] key, LockRecord locks, boolean commits) {
+  public void resolveLocks(byte[] key, LockRecord locks, boolean commits) {
     records.replace(key, locks, null);
     for (LockRecord.Entry entry : locks.entries()) {
-      endKey(KeyCodec.data(KeyCodec.slotOf(key), entry.key()), locks, entry, commits);
+      resolveKey(KeyCodec.data(KeyCodec.slotOf(key), entry.key()), locks, entry, commits);
     }
   }
 
@@ -115,14 +116,15 @@ public final class ParticipantSteps {
    * Applies or drops the write of one key whose lock has been deleted. On commit, watchers also
    * receive the write's note (an opaque payload).
    */
-  public void endKey(byte[] recordKey, LockRecord locks, LockRecord.Entry entry, boolean commits) {
+  public void resolveKey(
+      byte[] recordKey, LockRecord locks, LockRecord.Entry entry, boolean commits) {
     if (commits && !entry.writes() && !entry.note().isEmpty()) {
       group.withNote(recordKey, entry.note(), () -> {});
     }
     if (commits && entry.writes()) {
       KeyState before =
           new KeyState(records.data(recordKey), locks.number(), locks.preparedAtMillis());
-      PartDraft.store(group, records, recordKey, before, entry.write(), entry.note());
+      SubTransaction.store(group, records, recordKey, before, entry.write(), entry.note());
     } else if (entry.expiresAtMillis() != 0 && entry.expiresAtMillis() <= group.clockMillis()) {
       // The expiry sweep may have removed the index entry while the key was locked.
       records.expiry().add(entry.expiresAtMillis(), recordKey);

@@ -45,24 +45,24 @@ public final class StepChecks {
     return CommandResult.newBuilder().setStatus(Status.STATUS_INVALID).setMessage(problem).build();
   }
 
-  static @Nullable String of(Prepare prepare) {
-    String problem = of(prepare.getAttempt());
-    return problem != null ? problem : of(prepare.getPart(), prepare.getKeep());
+  static @Nullable String validate(Prepare prepare) {
+    String problem = validate(prepare.getAttempt());
+    return problem != null ? problem : validate(prepare.getPart(), prepare.getKeep());
   }
 
-  public static @Nullable String of(LargeStep step) {
+  public static @Nullable String validate(LargeStep step) {
     int records = 0;
     for (Command op : step.getOpsList()) {
       List<PartEdit> edits = op.getPut().getEditsList();
       records += Math.max(1, edits.size());
-      boolean fits =
+      boolean isAllowed =
           switch (step.getKind()) {
             case KIND_LOCK -> op.hasCheck();
             case KIND_STAGE -> op.hasPut() && edits.stream().allMatch(StepChecks::isWholePage);
-            case KIND_PREPARE -> CommandOperation.of(op).isOnKey() && edits.isEmpty();
+            case KIND_PREPARE -> CommandOperation.of(op).isSingleKey() && edits.isEmpty();
             default -> false;
           };
-      if (!fits) {
+      if (!isAllowed) {
         return "this step cannot hold that operation";
       }
     }
@@ -70,7 +70,7 @@ public final class StepChecks {
             || CommandOperation.bytesOfAll(step.getOpsList()) > TxnLimits.MAX_BYTES
             || step.getStartMillis() < 0
         ? "the step's size or age is out of range"
-        : of(step.getAttempt());
+        : validate(step.getAttempt());
   }
 
   private static boolean isWholePage(PartEdit edit) {
@@ -78,7 +78,7 @@ public final class StepChecks {
     return edit.getDelete() || (bytes > 0 && bytes <= TxnLimits.maxPartBytes(TxnLimits.MAX_BYTES));
   }
 
-  static @Nullable String of(Commit commit, boolean hasSession) {
+  static @Nullable String validate(Commit commit, boolean hasSession) {
     if (!isSlot(commit.getAttempt().getAnchorSlot())) {
       return "the anchor is no slot";
     }
@@ -98,23 +98,23 @@ public final class StepChecks {
     String problem =
         commit.getLarge() && commit.getPart().getOpsCount() == 0
             ? null
-            : of(commit.getPart(), commit.getKeep());
+            : validate(commit.getPart(), commit.getKeep());
     if (problem == null && commit.getLocksCount() > 0) {
       problem =
           hasSession || commit.getKeep() == Keep.KEEP_NOTHING
-              ? of(commit.getAttempt(), commit.getLocksList())
+              ? validate(commit.getAttempt(), commit.getLocksList())
               : "a transaction over several groups needs a session";
     }
-    return problem != null ? problem : ofPrepared(commit);
+    return problem != null ? problem : validatePreparedResults(commit);
   }
 
-  private static @Nullable String ofPrepared(Commit commit) {
+  private static @Nullable String validatePreparedResults(Commit commit) {
     if (commit.getKeep() != Keep.KEEP_RESULTS) {
       return commit.getPreparedCount() == 0 ? null : "these results would not be kept";
     }
     Part part = commit.getPart();
-    int all = part.getOpsCount() + commit.getPreparedCount();
-    if (all > TxnLimits.MAX_KEPT_RESULTS) {
+    int totalOps = part.getOpsCount() + commit.getPreparedCount();
+    if (totalOps > TxnLimits.MAX_KEPT_RESULTS) {
       return tooMany(TxnLimits.MAX_KEPT_RESULTS);
     }
     for (CommandResult result : commit.getPreparedList()) {
@@ -122,10 +122,12 @@ public final class StepChecks {
         return "a prepared result is out of range";
       }
     }
-    return position(part, part.getOpsCount() - 1) < all ? null : "a prepared result is missing";
+    return position(part, part.getOpsCount() - 1) < totalOps
+        ? null
+        : "a prepared result is missing";
   }
 
-  static @Nullable String of(Attempt attempt, List<SlotLock> locks) {
+  static @Nullable String validate(Attempt attempt, List<SlotLock> locks) {
     if (locks.size() > Slots.COUNT) {
       return "there are more locks than slots";
     }
@@ -134,10 +136,10 @@ public final class StepChecks {
         return "a lock's slot or number is out of range";
       }
     }
-    return of(attempt);
+    return validate(attempt);
   }
 
-  static @Nullable String of(Attempt attempt) {
+  static @Nullable String validate(Attempt attempt) {
     return attempt.getBallot() > 0
             && attempt.getBallot() <= TxnLimits.MAX_BALLOT
             && isSlot(attempt.getAnchorSlot())
@@ -150,14 +152,14 @@ public final class StepChecks {
    * replay with their original results.
    */
   static int maxBytes(Part part) {
-    return part.getLarge() ? TxnLimits.MAX_BYTES : TxnLimits.EARLIER_MAX_BYTES;
+    return part.getLarge() ? TxnLimits.MAX_BYTES : TxnLimits.LEGACY_MAX_BYTES;
   }
 
-  private static @Nullable String of(Part part, Keep keep) {
-    return of(part, keep, maxBytes(part));
+  private static @Nullable String validate(Part part, Keep keep) {
+    return validate(part, keep, maxBytes(part));
   }
 
-  static @Nullable String of(Part part, Keep keep, int maxBytes) {
+  static @Nullable String validate(Part part, Keep keep, int maxBytes) {
     if (keep == Keep.UNRECOGNIZED) {
       return "this version does not know what the session is to keep";
     }
@@ -186,12 +188,12 @@ public final class StepChecks {
   }
 
   /** Checks the rules that apply to an operation only within a transaction. */
-  static @Nullable String of(Command command, Keep keep) {
+  static @Nullable String validate(Command command, Keep keep) {
     CommandOperation operation = CommandOperation.of(command);
-    if (!operation.fitsTransaction()) {
+    if (!operation.isAllowedInTransaction()) {
       return "a transaction cannot hold this operation";
     }
-    if (keep == Keep.KEEP_NOTHING && !operation.onlyReads()) {
+    if (keep == Keep.KEEP_NOTHING && !operation.isReadOnly()) {
       return "a snapshot cannot write";
     }
     Read read = command.getRead();

@@ -22,7 +22,7 @@ public interface TxnGroup {
   boolean serves(int slot);
 
   /** Returns the error result for a slot that this group does not serve. */
-  CommandResult refusal(int slot);
+  CommandResult notServedResult(int slot);
 
   long revision(int slot);
 
@@ -31,12 +31,12 @@ public interface TxnGroup {
   void countRequest(int slot);
 
   /** Returns the advisory key reservations that keep optimistic transactions from starving. */
-  Claims claims();
+  ReservationTable reservations();
 
   QuotaLedger quotas();
 
   /** Returns why a single-key operation is invalid in this group, or null if it is valid. */
-  @Nullable String problem(Command operation);
+  @Nullable String validate(Command operation);
 
   /**
    * Stores a write and notifies watchers, without changing the slot's revision.

@@ -43,7 +43,7 @@ public final class TxnQueries {
    */
   public QueryResult snapshot(Snapshot snapshot, long nowMillis, QueryResult.Builder result) {
     if (snapshot.getEndsClaims()) {
-      group.claims().end(snapshot.getClaim());
+      group.reservations().release(snapshot.getClaim());
       if (snapshot.getPart().getOpsCount() == 0) {
         return result.build();
       }
@@ -51,14 +51,15 @@ public final class TxnQueries {
     if (snapshot.hasScan()) {
       return scan(snapshot.getScan(), snapshot.getOwner(), result);
     }
-    String problem = StepChecks.of(snapshot.getPart(), Keep.KEEP_NOTHING, TxnLimits.MAX_BYTES);
+    String problem =
+        StepChecks.validate(snapshot.getPart(), Keep.KEEP_NOTHING, TxnLimits.MAX_BYTES);
     if (problem != null) {
       return invalid(problem, result);
     }
-    PartDraft draft =
-        new PartDraft(
+    SubTransaction subTxn =
+        new SubTransaction(
             group, records, snapshot.getPart(), Keep.KEEP_NOTHING, nowMillis, TxnLimits.MAX_BYTES);
-    CommandResult refusal = draft.ofLargeTransaction(snapshot.hasOwner()).admit();
+    CommandResult refusal = subTxn.setLargeTransaction(snapshot.hasOwner()).validate();
     if (refusal != null) {
       return refusal.hasFailedOp()
           ? result.setEvaluated(refusal).build()
@@ -67,23 +68,24 @@ public final class TxnQueries {
     // Reserve the keys even if the read must wait. Otherwise a succession of younger locks could
     // starve it.
     if (snapshot.hasClaim() && !snapshot.getEndsClaims()) {
-      boolean hasTurn = group.claims().add(snapshot.getClaim(), snapshot.getPart(), nowMillis);
-      if (!hasTurn && snapshot.getAwaitsTurn()) {
+      boolean hasPriority =
+          group.reservations().reserve(snapshot.getClaim(), snapshot.getPart(), nowMillis);
+      if (!hasPriority && snapshot.getAwaitsTurn()) {
         return result.setStatus(Status.STATUS_CLAIMED).build();
       }
     }
-    CommandResult blocked =
-        draft.blocked(lock ->
+    CommandResult conflict =
+        subTxn.checkLockConflicts(lock ->
             lock.blocksRead(SlotLock.getDefaultInstance(), nowMillis)
                 && !lock.attempt().equals(snapshot.getOwner()));
-    if (blocked != null) {
-      return result.setStatus(blocked.getStatus()).setLocked(blocked.getLocked()).build();
+    if (conflict != null) {
+      return result.setStatus(conflict.getStatus()).setLocked(conflict.getLocked()).build();
     }
     if (!snapshot.getStampsOnly()) {
-      result.setEvaluated(draft.evaluate(snapshot.getLoose()));
-      draft.noteReads();
+      result.setEvaluated(subTxn.evaluate(snapshot.getLoose()));
+      subTxn.recordReads();
     }
-    return snapshot.getLoose() ? result.build() : result.addAllStamps(draft.stamps()).build();
+    return snapshot.getLoose() ? result.build() : result.addAllStamps(subTxn.keyVersions()).build();
   }
 
   /**
@@ -93,7 +95,7 @@ public final class TxnQueries {
   private QueryResult scan(ScanParts scan, Attempt owner, QueryResult.Builder result) {
     int slot = Slots.of(scan.getKey());
     if (!group.serves(slot)) {
-      return result.setStatus(group.refusal(slot).getStatus()).build();
+      return result.setStatus(group.notServedResult(slot).getStatus()).build();
     }
     if (records.intents().get(slot, owner, scan.getKey()) == null) {
       return result.setStatus(Status.STATUS_FENCED).build();
@@ -111,7 +113,8 @@ public final class TxnQueries {
    * Lists locks and commit decisions, so that the transactions of failed coordinators can be
    * finished.
    */
-  public QueryResult unfinished(ListUnfinished list, long nowMillis, QueryResult.Builder result) {
+  public QueryResult listUnfinished(
+      ListUnfinished list, long nowMillis, QueryResult.Builder result) {
     if (list.getLimit() < 1 || list.getLimit() > TxnLimits.MAX_ATTEMPTS) {
       return invalid("the limit must be 1 to " + TxnLimits.MAX_ATTEMPTS, result);
     }

@@ -58,7 +58,7 @@ final class AgingEngineTest {
   private void delete(String prefix, int from, int to, int valueBytes) {
     for (int i = from; i < to; i++) {
       engine.write(new KvBatch().delete(key(prefix, i)));
-      engine.freed(valueBytes);
+      engine.recordFreedBytes(valueBytes);
     }
   }
 
@@ -194,7 +194,7 @@ final class AgingEngineTest {
 
     resources.reclaimSpace();
 
-    assertThat(engine.usage().traffic().writtenBytes()).isLessThan(4L * MEGABYTE);
+    assertThat(engine.usage().writeStats().writtenBytes()).isLessThan(4L * MEGABYTE);
   }
 
   @Test

@@ -92,7 +92,7 @@ final class LargeEngineTest {
       }
       resources.reclaimSpace();
 
-      KvEngine.Traffic traffic = engine.usage().traffic();
+      KvEngine.WriteStats traffic = engine.usage().writeStats();
       assertThat(traffic.receivedBytes()).isBetween(2L * size, 2L * size + 1_000);
       assertThat(traffic.writtenBytes()).isBetween(3L * size, 3L * size + 20_000);
     }

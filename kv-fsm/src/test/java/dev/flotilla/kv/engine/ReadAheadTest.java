@@ -56,7 +56,7 @@ final class ReadAheadTest {
     for (int i = 0; i < ReadAhead.MIN_KEYS; i++) {
       assertThat(engine.get(bytes("absent" + i))).isNull();
     }
-    engine.willRead(() -> KEYS);
+    engine.prefetch(() -> KEYS);
   }
 
   private static void assertAllHave(KvEngine engine, int seed) {
@@ -70,7 +70,7 @@ final class ReadAheadTest {
       engine.flush();
       List<byte[]> found = new ArrayList<>();
 
-      engine.getSome(KEYS, (_, value) -> found.add(value));
+      engine.tryMultiGet(KEYS, (_, value) -> found.add(value));
 
       int limit = RocksDatabase.MULTI_GET_BYTES / VALUE_BYTES;
       assertThat(found).hasSizeBetween(limit, 2 * limit).containsOnly(value(1));
@@ -143,7 +143,7 @@ final class ReadAheadTest {
       }
       List<String> asked = new ArrayList<>();
 
-      engine.willRead(() -> {
+      engine.prefetch(() -> {
         asked.add("keys");
         return KEYS;
       });

@@ -74,7 +74,7 @@ class RocksDbEngineTest extends KvEngineContract {
 
   @Override
   List<String> files(String folder) throws IOException {
-    return EngineFolders.list(root.resolve(folder)).stream()
+    return EngineDirectory.list(root.resolve(folder)).stream()
         .map(path -> path.getFileName().toString())
         .toList();
   }
@@ -86,7 +86,7 @@ class RocksDbEngineTest extends KvEngineContract {
 
   @Override
   void damage(String folder) throws IOException {
-    for (Path file : EngineFolders.list(root.resolve(folder))) {
+    for (Path file : EngineDirectory.list(root.resolve(folder))) {
       if (file.getFileName().toString().startsWith("MANIFEST-")) {
         Files.writeString(file, "damaged");
       }
@@ -100,7 +100,7 @@ class RocksDbEngineTest extends KvEngineContract {
     fillStore("old");
     Path home = root.resolve(STORE);
     Path half = Files.createDirectory(home.resolve("db-2"));
-    Path some = EngineFolders.list(root.resolve(checkpoint)).getFirst();
+    Path some = EngineDirectory.list(root.resolve(checkpoint)).getFirst();
     Files.copy(some, half.resolve(some.getFileName()));
     Files.writeString(home.resolve("ACTIVE.next"), "db-");
     Files.createDirectory(home.resolve("scratch"));
@@ -188,7 +188,7 @@ class RocksDbEngineTest extends KvEngineContract {
     Path home = Files.createDirectories(root.resolve("another/db-1")).getParent();
     try (WatchService watcher = home.getFileSystem().newWatchService()) {
       home.register(watcher, StandardWatchEventKinds.ENTRY_CREATE);
-      assertThat(new EngineFolders(home).active()).isEqualTo(home.resolve("db-1"));
+      assertThat(new EngineDirectory(home).active()).isEqualTo(home.resolve("db-1"));
       WatchKey created = watcher.poll(30, TimeUnit.SECONDS);
       assertThat(created.pollEvents())
           .isNotEmpty()
@@ -199,8 +199,8 @@ class RocksDbEngineTest extends KvEngineContract {
   @Test
   void aFirstStartStaysMarkedWhileItsLeftoversAreDeleted() throws Exception {
     Path home = root.resolve("another");
-    EngineFolders folders = new EngineFolders(home);
-    Files.createDirectory(folders.first());
+    EngineDirectory folders = new EngineDirectory(home);
+    Files.createDirectory(folders.beginFirstGeneration());
     folders.clean(folders.active());
     assertThat(names(home)).containsExactly("ACTIVE.next");
   }
@@ -239,12 +239,14 @@ class RocksDbEngineTest extends KvEngineContract {
   }
 
   private static List<String> names(Path folder) throws IOException {
-    return EngineFolders.list(folder).stream().map(path -> path.getFileName().toString()).toList();
+    return EngineDirectory.list(folder).stream()
+        .map(path -> path.getFileName().toString())
+        .toList();
   }
 
   private static void copy(Path from, Path to) throws IOException {
     Files.createDirectories(to);
-    for (Path file : EngineFolders.list(from)) {
+    for (Path file : EngineDirectory.list(from)) {
       Files.copy(file, to.resolve(file.getFileName()));
     }
   }

@@ -18,23 +18,23 @@ class RocksDbLibraryTest {
 
   @Test
   void everyStartUsesTheSameFile() throws IOException {
-    Path library = RocksDbLibrary.provide(root.resolve("native"));
+    Path library = RocksDbLibrary.ensureExtracted(root.resolve("native"));
     Object file = Files.getAttribute(library, "unix:ino");
-    assertThat(RocksDbLibrary.provide(root.resolve("native"))).isEqualTo(library);
+    assertThat(RocksDbLibrary.ensureExtracted(root.resolve("native"))).isEqualTo(library);
     assertThat(Files.getAttribute(library, "unix:ino")).isEqualTo(file);
-    assertThat(EngineFolders.list(root.resolve("native")))
+    assertThat(EngineDirectory.list(root.resolve("native")))
         .containsExactly(root.resolve("native/LOCK"), library);
   }
 
   @Test
   void aDamagedCopyIsReplaced() throws IOException {
-    Path library = RocksDbLibrary.provide(root);
+    Path library = RocksDbLibrary.ensureExtracted(root);
     byte[] whole = Files.readAllBytes(library);
     byte[] damaged = whole.clone();
     damaged[damaged.length / 2] ^= 1;
     for (byte[] content : List.of(damaged, new byte[0])) {
       Files.write(library, content);
-      RocksDbLibrary.provide(root);
+      RocksDbLibrary.ensureExtracted(root);
       assertThat(library).hasBinaryContent(whole);
     }
   }
@@ -42,8 +42,8 @@ class RocksDbLibraryTest {
   @Test
   void aCopyCutOffIsWrittenAgain() throws IOException {
     Files.writeString(root.resolve("next"), "half");
-    Path library = RocksDbLibrary.provide(root);
-    assertThat(EngineFolders.list(root)).containsExactly(root.resolve("LOCK"), library);
+    Path library = RocksDbLibrary.ensureExtracted(root);
+    assertThat(EngineDirectory.list(root)).containsExactly(root.resolve("LOCK"), library);
   }
 
   @Test
@@ -67,7 +67,7 @@ class RocksDbLibraryTest {
       String output = process.inputReader().readAllAsString();
       assertThat(process.waitFor()).as(output).isZero();
     }
-    assertThat(EngineFolders.list(root.resolve("native"))).hasSize(2);
+    assertThat(EngineDirectory.list(root.resolve("native"))).hasSize(2);
   }
 
   /** Needs no temporary folder. */
@@ -81,7 +81,7 @@ class RocksDbLibraryTest {
   @Test
   void theProblemOfEachFolderIsNamed() throws IOException {
     Path file = Files.createFile(root.resolve("file"));
-    assertThatThrownBy(() -> RocksDbLibrary.provide(file.resolve("native")))
+    assertThatThrownBy(() -> RocksDbLibrary.ensureExtracted(file.resolve("native")))
         .isInstanceOf(IOException.class)
         .hasMessageContaining(file.toString());
   }

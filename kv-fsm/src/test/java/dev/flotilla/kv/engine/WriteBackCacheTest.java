@@ -27,8 +27,8 @@ final class WriteBackCacheTest {
     cache.put(bytes("a"), bytes("1"));
     cache.put(bytes("empty"), bytes(""));
     cache.put(bytes("gone"), KvEngine.ABSENT);
-    cache.keep(bytes("read"), bytes("2"));
-    cache.keep(bytes("never there"), KvEngine.ABSENT);
+    cache.putClean(bytes("read"), bytes("2"));
+    cache.putClean(bytes("never there"), KvEngine.ABSENT);
 
     assertThat(cache.get(bytes("a"))).isEqualTo(bytes("1"));
     assertThat(cache.get(bytes("empty"))).hasSize(0).isNotSameAs(KvEngine.ABSENT);
@@ -53,10 +53,10 @@ final class WriteBackCacheTest {
 
   @Test
   void whatIsUsedStaysAndWhatIsNotGoes() {
-    cache.keep(bytes("used"), bytes("1"));
-    cache.keep(bytes("unused"), bytes("2"));
+    cache.putClean(bytes("used"), bytes("1"));
+    cache.putClean(bytes("unused"), bytes("2"));
     for (int i = 0; i < 10_000; i++) {
-      cache.keep(bytes("key-" + i), new byte[180]);
+      cache.putClean(bytes("key-" + i), new byte[180]);
       if (i % 5 == 0) {
         assertThat(cache.get(bytes("used"))).as("after %d others", i).isEqualTo(bytes("1"));
       }
@@ -68,7 +68,7 @@ final class WriteBackCacheTest {
   @Test
   void keepsAboutAsMuchAsItHasRoomFor() {
     for (int i = 0; i < 1_000; i++) {
-      cache.keep(bytes("key-" + i), new byte[97]);
+      cache.putClean(bytes("key-" + i), new byte[97]);
     }
     int kept = 0;
     for (int i = 999; i >= 0; i--) {
@@ -82,13 +82,13 @@ final class WriteBackCacheTest {
   void whatWasReadDoesNotStandInTheWayOfWhatWasWritten() {
     cache.put(bytes("a"), bytes("1"));
     int kept = 0;
-    while (cache.keep(bytes("key-" + kept), new byte[97])) {
+    while (cache.putClean(bytes("key-" + kept), new byte[97])) {
       kept++;
     }
     assertThat(kept).isBetween(CAPACITY / 3 / 128, CAPACITY * 2 / 5 / 128);
 
     assertThat(played(cache.freeze())).containsExactly("a=1");
-    assertThat(cache.keep(bytes("another"), new byte[97])).isTrue();
+    assertThat(cache.putClean(bytes("another"), new byte[97])).isTrue();
     cache.release();
     assertThat(cache.get(bytes("a"))).isEqualTo(bytes("1"));
   }
@@ -102,7 +102,7 @@ final class WriteBackCacheTest {
     cache.put(bytes("a much longer key"), bytes("4"));
     cache.put(bytes(""), bytes("5"));
     cache.put(bytes("c"), KvEngine.ABSENT);
-    cache.keep(bytes("only read"), bytes("6"));
+    cache.putClean(bytes("only read"), bytes("6"));
     DirtySegment segment = cache.freeze();
 
     List<String> expected =
@@ -168,7 +168,7 @@ final class WriteBackCacheTest {
         byte[] value = random.nextInt(5) == 0 ? KvEngine.ABSENT : new byte[random.nextInt(40)];
         random.nextBytes(value);
         long most = WriteBackCache.maxBytes(1, key.length() + value.length);
-        if (!cache.hasRoomFor(most)) {
+        if (!cache.hasCapacityFor(most)) {
           if (cache.isFrozen()) {
             cache.release();
             unwritten.keySet().removeAll(frozen);
@@ -190,7 +190,7 @@ final class WriteBackCacheTest {
         if (known != null || unwritten.containsKey(key)) {
           assertThat(known).as(key).isEqualTo(model.get(key));
         } else {
-          cache.keep(bytes(key), model.getOrDefault(key, KvEngine.ABSENT));
+          cache.putClean(bytes(key), model.getOrDefault(key, KvEngine.ABSENT));
           model.putIfAbsent(key, KvEngine.ABSENT);
         }
       }
@@ -204,7 +204,7 @@ final class WriteBackCacheTest {
       Map<String, byte @Nullable []> model) {
     NavigableMap<String, byte[]> seen = new TreeMap<>();
     cache
-        .unwritten(bytes(from), null)
+        .dirtyRecords(bytes(from), null)
         .forEachRemaining(entry -> {
           String key = new String(entry.getKey(), StandardCharsets.UTF_8);
           assertThat(seen.isEmpty() || seen.lastKey().compareTo(key) < 0).isTrue();
@@ -223,7 +223,7 @@ final class WriteBackCacheTest {
   void unwrittenRecordsThatCrowdABucketAreStillFound() {
     WriteBackCache large = new WriteBackCache(1 << 20);
     int records = 0;
-    while (large.hasRoomFor(64)) {
+    while (large.hasCapacityFor(64)) {
       large.put(bytes("k" + records), bytes(Integer.toString(records)));
       records++;
     }
@@ -232,7 +232,7 @@ final class WriteBackCacheTest {
     }
     DirtySegment first = large.freeze();
     int all = records;
-    while (large.hasRoomFor(64)) {
+    while (large.hasCapacityFor(64)) {
       large.put(bytes("k" + all), bytes(Integer.toString(all)));
       all++;
     }
@@ -256,16 +256,16 @@ final class WriteBackCacheTest {
       if (known != null) {
         assertThat(text(known)).isEqualTo(Integer.toString(number));
       } else {
-        large.keep(bytes("k" + number), bytes(Integer.toString(number)));
+        large.putClean(bytes("k" + number), bytes(Integer.toString(number)));
       }
     }
   }
 
   @Test
   void forgetsWhatItIsTold() {
-    cache.keep(bytes("a"), bytes("1"));
-    cache.forget(bytes("a"));
-    cache.forget(bytes("never there"));
+    cache.putClean(bytes("a"), bytes("1"));
+    cache.invalidate(bytes("a"));
+    cache.invalidate(bytes("never there"));
     assertThat(cache.get(bytes("a"))).isNull();
   }
 
@@ -273,11 +273,11 @@ final class WriteBackCacheTest {
   void forgetsRecordsThatAreCrowdedOutToo() {
     WriteBackCache large = new WriteBackCache(1 << 20);
     int records = 0;
-    while (large.keep(bytes("k" + records), bytes("1")) && records < 6_000) {
+    while (large.putClean(bytes("k" + records), bytes("1")) && records < 6_000) {
       records++;
     }
     for (int i = 0; i < records; i++) {
-      large.forget(bytes("k" + i));
+      large.invalidate(bytes("k" + i));
       assertThat(large.get(bytes("k" + i))).as("record %d", i).isNull();
     }
   }
@@ -287,8 +287,8 @@ final class WriteBackCacheTest {
     cache.put(bytes("a"), bytes("1"));
     cache.clear();
     assertThat(cache.get(bytes("a"))).isNull();
-    assertThat(cache.unwritten(bytes(""), null).hasNext()).isFalse();
-    assertThat(cache.hasUnwritten()).isFalse();
+    assertThat(cache.dirtyRecords(bytes(""), null).hasNext()).isFalse();
+    assertThat(cache.hasDirtyRecords()).isFalse();
   }
 
   @Test
@@ -335,7 +335,7 @@ final class WriteBackCacheTest {
       cache.put(bytes("key-" + records++), new byte[97]);
     }
     cache.freeze();
-    while (cache.hasRoomFor(128)) {
+    while (cache.hasCapacityFor(128)) {
       cache.put(bytes("key-" + records++), new byte[97]);
     }
     for (int lock = 0; lock < CAPACITY / 10 / 128; lock++) {

@@ -24,7 +24,7 @@ final class ExporterTest {
     Exporter exporter = new Exporter(1, BitSet.valueOf(new long[] {1}));
     exporter.advance(empty, 1_024);
     for (int i = 0; i <= Exporter.MAX_TRACKED_BYTES / 4_096; i++) {
-      exporter.replaced(
+      exporter.onReplaced(
           new SlotRecord(KeyCodec.data(0, ByteString.copyFromUtf8(i + "k".repeat(4_096))), null),
           0);
     }

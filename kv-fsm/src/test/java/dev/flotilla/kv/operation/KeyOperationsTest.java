@@ -27,7 +27,7 @@ final class KeyOperationsTest {
         .isNotEmpty()
         .allSatisfy(command ->
             assertThat(KeyOperations.of(command) != null)
-                .isEqualTo(CommandOperation.of(command).isOnKey()));
+                .isEqualTo(CommandOperation.of(command).isSingleKey()));
   }
 
   /** Otherwise another command with a used number would be taken for a retry. */
@@ -35,7 +35,7 @@ final class KeyOperationsTest {
   void everyFieldOfAnOperationChangesItsFingerprint() {
     List<Command> commands = new ArrayList<>();
     for (Command command : emptyCommands()) {
-      if (CommandOperation.of(command).isOnKey()) {
+      if (CommandOperation.of(command).isSingleKey()) {
         FieldDescriptor operation = command.getOneofFieldDescriptor(OPERATIONS);
         Message empty = (Message) command.getField(operation);
         commands.add(command);

@@ -60,36 +60,36 @@ public final class AccessCommand implements Callable<Integer> {
 
   @Command(name = "list", description = "The same as flotilla access.")
   int list(@Mixin ClientOptions options) {
-    JsonNode table = options.client().get(PATH);
+    JsonNode accessRules = options.client().get(PATH);
     Table users = new Table("USER", "ROLES", ">TOKENS", "PASSWORD", ">OPS/S");
-    for (JsonNode user : table.path("users")) {
+    for (JsonNode user : accessRules.path("users")) {
       int rate = user.path("operationsPerSecond").asInt(0);
       users.row(
           user.path("name").asString(""),
-          words(user.path("roles")),
+          joinWithSpaces(user.path("roles")),
           user.path("tokens").asLong(0),
           user.path("password").asBoolean(false) ? "yes" : "",
           rate == 0 ? "" : Integer.toString(rate));
     }
     Table roles = new Table("ROLE", "LEVEL", "READ", "WRITE", "DENIED");
-    for (JsonNode role : table.path("roles")) {
+    for (JsonNode role : accessRules.path("roles")) {
       roles.row(
           role.path("name").asString(""),
           role.path("level").asString(""),
-          words(role.path("read")),
-          words(role.path("write")),
+          joinWithSpaces(role.path("read")),
+          joinWithSpaces(role.path("write")),
           role.path("denyMassDeletion").asBoolean(false) ? "mass-deletion" : "");
     }
     String state =
-        table.path("enabled").asBoolean(false)
+        accessRules.path("enabled").asBoolean(false)
             ? "Access is enabled."
             : terminal.yellow("Access is not enabled: everybody may do everything.");
-    options.print(terminal, table, state, "", users.text(terminal), "", roles.text(terminal));
+    options.print(terminal, accessRules, state, "", users.text(terminal), "", roles.text(terminal));
     return ExitCode.DONE;
   }
 
-  private static String words(JsonNode list) {
-    return list.valueStream().map(word -> word.asString("")).collect(Collectors.joining(" "));
+  private static String joinWithSpaces(JsonNode list) {
+    return list.valueStream().map(element -> element.asString("")).collect(Collectors.joining(" "));
   }
 
   @Command(
@@ -231,10 +231,10 @@ public final class AccessCommand implements Callable<Integer> {
   int denyMassDeletion(
       @Mixin ClientOptions options,
       @Parameters(paramLabel = "ROLE", description = "The role's name.") String role) {
-    JsonNode answer = send(options, Json.object("action", "deny-mass-deletion", "role", role));
-    options.print(terminal, answer, "The role " + role + " is denied mass deletion.");
-    if (!answer.path("enabled").asBoolean(false)) {
-      terminal.problem("note: this has no effect until you run flotilla access enable.");
+    JsonNode response = send(options, Json.object("action", "deny-mass-deletion", "role", role));
+    options.print(terminal, response, "The role " + role + " is denied mass deletion.");
+    if (!response.path("enabled").asBoolean(false)) {
+      terminal.printErr("note: this has no effect until you run flotilla access enable.");
     }
     return ExitCode.DONE;
   }
@@ -262,18 +262,21 @@ public final class AccessCommand implements Callable<Integer> {
       @Mixin ClientOptions options,
       @Parameters(paramLabel = "USER", description = "The user's name.") String user,
       @Parameters(paramLabel = "KEY", description = "The key.") String key) {
-    JsonNode answer = send(options, Json.object("action", "test", "user", user, "key", key));
-    String read = answer.path("read").asBoolean(false) ? "yes" : "no";
-    String write = answer.path("write").asBoolean(false) ? "yes" : "no";
-    options.print(terminal, answer, "read: " + read + ", write: " + write);
+    JsonNode response = send(options, Json.object("action", "test", "user", user, "key", key));
+    String read = response.path("read").asBoolean(false) ? "yes" : "no";
+    String write = response.path("write").asBoolean(false) ? "yes" : "no";
+    options.print(terminal, response, "read: " + read + ", write: " + write);
     return ExitCode.DONE;
   }
 
-  private int change(ClientOptions options, String done, Map<String, @Nullable Object> fields) {
-    JsonNode answer = send(options, fields);
-    String token = answer.path("token").asString("");
-    String shown = " The token is shown only now:%n  export FLOTILLA_TOKEN=%s".formatted(token);
-    options.print(terminal, answer, token.isEmpty() ? done : done + shown);
+  private int change(
+      ClientOptions options, String successMessage, Map<String, @Nullable Object> fields) {
+    JsonNode response = send(options, fields);
+    String token = response.path("token").asString("");
+    String tokenNotice =
+        " The token is shown only now:%n  export FLOTILLA_TOKEN=%s".formatted(token);
+    options.print(
+        terminal, response, token.isEmpty() ? successMessage : successMessage + tokenNotice);
     return ExitCode.DONE;
   }
 
@@ -284,7 +287,7 @@ public final class AccessCommand implements Callable<Integer> {
       throw new CommandFailure(
           reply.status() == 404 ? ExitCode.NOT_FOUND : ExitCode.FAILED,
           reply.detail(),
-          reply.status() == 401 ? HttpApi.LOG_IN : "flotilla access lists users and roles.");
+          reply.status() == 401 ? HttpApi.LOGIN_ADVICE : "flotilla access lists users and roles.");
     }
     return reply.document();
   }

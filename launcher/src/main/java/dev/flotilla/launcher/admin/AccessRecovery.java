@@ -34,7 +34,7 @@ final class AccessRecovery {
     try (MetaConnection meta =
             new MetaConnection(FileLayout.of(cluster.config()), cluster.network());
         ClusterAccess access = new ClusterAccess(meta.store())) {
-      access.change(AccessChanges.enableWith(Tokens.hash(token))).join();
+      access.change(AccessChanges.enableWithRootToken(Tokens.hash(token))).join();
     } catch (CompletionException e) {
       throw CommandFailure.noQuorum(
           "The new token was not confirmed: "

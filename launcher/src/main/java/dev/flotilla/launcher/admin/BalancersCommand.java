@@ -60,12 +60,12 @@ public final class BalancersCommand implements Callable<Integer> {
    */
   private static List<BalancerSummary> fetch(ClientOptions options) {
     if (options.cluster().balancer().isPresent() || options.token() != null) {
-      return ClusterCommands.listIn(
+      return ClusterCommands.readList(
           options.client().get("/api/status"), "balancers", BalancerSummary.class);
     }
     try (ClusterConnection cluster =
             new ClusterConnection(options.cluster().config(), STATUS_TIMEOUT, false);
-        RecordedViews views = new RecordedViews(cluster, STATUS_TIMEOUT)) {
+        ClusterViewFetcher views = new ClusterViewFetcher(cluster, STATUS_TIMEOUT)) {
       return views.fetch().balancers();
     }
   }

@@ -1,6 +1,6 @@
 package dev.flotilla.launcher.admin;
 
-import dev.flotilla.launcher.certs.CertificateFolder;
+import dev.flotilla.launcher.certs.CertificateDirectory;
 import dev.flotilla.launcher.certs.CertificateNames;
 import dev.flotilla.launcher.connect.ClusterOptions;
 import dev.flotilla.launcher.exit.CommandFailure;
@@ -53,7 +53,7 @@ import picocli.CommandLine.Spec;
       "  flotilla cert revoke client/orders --cluster shop.yaml"
     })
 public final class CertCommand implements Runnable {
-  private static final String HOLDER =
+  private static final String HOLDER_HELP =
       "A node, as in n1; balancer; admin; backup; or ROLE/NAME, as in admin/anna, user/anna,"
           + " client/orders or monitor/prometheus.";
 
@@ -74,26 +74,26 @@ public final class CertCommand implements Runnable {
    * The cluster configuration and its certificate directory, which is either the configured or the
    * default one.
    */
-  private record Target(ClusterConfig config, CertificateFolder certificates) {
-    static Target of(ClusterOptions options) {
+  private record Context(ClusterConfig config, CertificateDirectory certificates) {
+    static Context of(ClusterOptions options) {
       ClusterConfig config = options.cluster().config();
       Tls tls = config.security().tls();
-      return new Target(
+      return new Context(
           config,
-          new CertificateFolder(
+          new CertificateDirectory(
               tls == null
                   ? options.cluster().configFile().toAbsolutePath().resolveSibling(Tls.DIRECTORY)
                   : tls.directory()));
     }
 
-    static Target withAuthority(ClusterOptions options) {
-      Target target = of(options);
-      if (!target.certificates.hasAuthority()) {
+    static Context withAuthority(ClusterOptions options) {
+      Context context = of(options);
+      if (!context.certificates.hasAuthority()) {
         throw CommandFailure.failed(
-            "There are no certificates in " + target.certificates.path() + ".",
+            "There are no certificates in " + context.certificates.path() + ".",
             "Make them with: flotilla cert create");
       }
-      return target;
+      return context;
     }
   }
 
@@ -105,7 +105,7 @@ public final class CertCommand implements Runnable {
         "certificate authority (CA); keep its ca.key on this machine."
       })
   int create(
-      @Parameters(paramLabel = "HOLDER", arity = "0..*", description = HOLDER)
+      @Parameters(paramLabel = "HOLDER", arity = "0..*", description = HOLDER_HELP)
           @Nullable List<String> holders,
       @Mixin DaysOption days,
       @Option(
@@ -117,29 +117,32 @@ public final class CertCommand implements Runnable {
           @Nullable List<String> addresses,
       @Mixin ClusterOptions options)
       throws IOException {
-    Target target = Target.of(options);
-    for (CertificateNames holder : wanted(target.config, holders)) {
+    Context context = Context.of(options);
+    for (CertificateNames holder : resolveHolders(context.config, holders)) {
       boolean isNode = holder.identity().role() == CertificateIdentity.Role.NODE;
-      if (isNode && addresses == null && target.config.node(holder.file()).isEmpty()) {
+      if (isNode && addresses == null && context.config.node(holder.file()).isEmpty()) {
         throw CommandFailure.usage(
             "There is no holder " + holder.file() + " in the cluster file.",
             "For a node that will register itself, name its host with --address HOST.");
       }
     }
     Instant now = Instant.now();
-    List<String> extra = addresses == null ? List.of() : addresses;
-    List<CertificateNames> wanted = wanted(target.config, holders);
-    List<String> made =
+    List<String> extraAddresses = addresses == null ? List.of() : addresses;
+    List<CertificateNames> requested = resolveHolders(context.config, holders);
+    List<String> issuedNames =
         new ArrayList<>(
-            target.certificates.createMissing(target.config, wanted, extra, days.lifetime(), now));
-    made.addAll(addAddresses(target.certificates, wanted, extra, days.lifetime(), now));
+            context.certificates.createMissing(
+                context.config, requested, extraAddresses, days.lifetime(), now));
+    issuedNames.addAll(
+        addAddresses(context.certificates, requested, extraAddresses, days.lifetime(), now));
     options.print(
         terminal,
-        Json.object("directory", target.certificates.path().toString(), "made", made),
-        made.isEmpty()
-            ? "All of them exist in " + target.certificates.path() + "."
-            : "Made in %s: %s.".formatted(target.certificates.path(), String.join(", ", made)));
-    if (!options.json() && target.config.security().tls() == null) {
+        Json.object("directory", context.certificates.path().toString(), "made", issuedNames),
+        issuedNames.isEmpty()
+            ? "All of them exist in " + context.certificates.path() + "."
+            : "Made in %s: %s."
+                .formatted(context.certificates.path(), String.join(", ", issuedNames)));
+    if (!options.json() && context.config.security().tls() == null) {
       terminal.line("Add this line to the cluster file, and start its processes again:");
       terminal.line("  tls: " + Tls.DIRECTORY);
     }
@@ -151,25 +154,25 @@ public final class CertCommand implements Runnable {
    * and returns their names. Any other missing address causes a warning.
    */
   private List<String> addAddresses(
-      CertificateFolder folder,
+      CertificateDirectory directory,
       List<CertificateNames> holders,
-      List<String> extra,
+      List<String> extraAddresses,
       Duration lifetime,
       Instant now)
       throws IOException {
     List<String> reissued = new ArrayList<>();
     for (CertificateNames holder : holders) {
-      X509Certificate certificate = folder.certificate(holder.file());
-      Set<String> present = CertificateFolder.addresses(certificate);
+      X509Certificate certificate = directory.certificate(holder.file());
+      Set<String> present = CertificateDirectory.addresses(certificate);
       Set<String> all = new LinkedHashSet<>(present);
       all.addAll(holder.addresses());
-      all.addAll(extra);
-      List<String> missing = CertificateFolder.missingAddresses(all, present);
-      if (!Collections.disjoint(missing, extra) && !folder.isRevoked(certificate)) {
-        folder.issue(holder.file(), holder.identity(), all, lifetime, now);
+      all.addAll(extraAddresses);
+      List<String> missing = CertificateDirectory.missingAddresses(all, present);
+      if (!Collections.disjoint(missing, extraAddresses) && !directory.isRevoked(certificate)) {
+        directory.issue(holder.file(), holder.identity(), all, lifetime, now);
         reissued.add(holder.file());
       } else if (!missing.isEmpty()) {
-        terminal.problem(
+        terminal.printErr(
             "warning: %s.crt exists, but does not cover %s; see: flotilla cert renew --help"
                 .formatted(holder.file(), String.join(", ", missing)));
       }
@@ -177,7 +180,7 @@ public final class CertCommand implements Runnable {
     return reissued;
   }
 
-  private static List<CertificateNames> wanted(
+  private static List<CertificateNames> resolveHolders(
       ClusterConfig config, @Nullable List<String> holders) {
     return holders == null || holders.isEmpty()
         ? CertificateNames.all(config)
@@ -207,51 +210,52 @@ public final class CertCommand implements Runnable {
         "after each step."
       })
   int renew(
-      @Parameters(paramLabel = "HOLDER", arity = "0..*", description = HOLDER + " Or ca.")
+      @Parameters(paramLabel = "HOLDER", arity = "0..*", description = HOLDER_HELP + " Or ca.")
           @Nullable List<String> holders,
       @Mixin DaysOption days,
       @Mixin ClusterOptions options)
       throws IOException {
-    Target target = Target.withAuthority(options);
+    Context context = Context.withAuthority(options);
     Instant now = Instant.now();
-    List<String> made = new ArrayList<>();
-    if (holders != null && holders.equals(List.of(CertificateFolder.CA))) {
-      target.certificates.createAuthority(target.config.clusterId(), now);
-      made.add(CertificateFolder.CA);
+    List<String> issuedNames = new ArrayList<>();
+    if (holders != null && holders.equals(List.of(CertificateDirectory.CA))) {
+      context.certificates.createAuthority(context.config.clusterId(), now);
+      issuedNames.add(CertificateDirectory.CA);
     } else {
-      Map<String, X509Certificate> issued = target.certificates.issued();
-      issued.keySet().retainAll(files(target, holders, issued));
+      Map<String, X509Certificate> issued = context.certificates.issuedCertificates();
+      issued.keySet().retainAll(fileNames(context, holders, issued));
       for (Map.Entry<String, X509Certificate> entry : issued.entrySet()) {
         List<CertificateIdentity> identities = CertificateIdentity.of(entry.getValue());
         if (!identities.isEmpty()) {
           CertificateIdentity identity = identities.getFirst();
-          Set<String> addresses = CertificateFolder.addresses(entry.getValue());
-          CertificateNames.all(target.config).stream()
+          Set<String> addresses = CertificateDirectory.addresses(entry.getValue());
+          CertificateNames.all(context.config).stream()
               .filter(holder -> holder.identity().equals(identity))
               .forEach(holder -> addresses.addAll(holder.addresses()));
-          target.certificates.issue(entry.getKey(), identity, addresses, days.lifetime(), now);
-          made.add(entry.getKey());
+          context.certificates.issue(entry.getKey(), identity, addresses, days.lifetime(), now);
+          issuedNames.add(entry.getKey());
         }
       }
     }
     options.print(
         terminal,
-        Json.object("directory", target.certificates.path().toString(), "made", made),
-        "Renewed in %s: %s.".formatted(target.certificates.path(), String.join(", ", made)));
+        Json.object("directory", context.certificates.path().toString(), "made", issuedNames),
+        "Renewed in %s: %s."
+            .formatted(context.certificates.path(), String.join(", ", issuedNames)));
     return ExitCode.DONE;
   }
 
-  private static List<String> files(
-      Target target, @Nullable List<String> holders, Map<String, X509Certificate> issued) {
+  private static List<String> fileNames(
+      Context context, @Nullable List<String> holders, Map<String, X509Certificate> issued) {
     if (holders == null || holders.isEmpty()) {
       return List.copyOf(issued.keySet());
     }
     List<String> files = new ArrayList<>();
     for (String holder : holders) {
-      String file = CertificateNames.of(target.config, holder).file();
+      String file = CertificateNames.of(context.config, holder).file();
       if (!issued.containsKey(file)) {
         throw CommandFailure.notFound(
-            "%s has no certificate in %s.".formatted(holder, target.certificates.path()),
+            "%s has no certificate in %s.".formatted(holder, context.certificates.path()),
             "Make one with: flotilla cert create " + holder);
       }
       files.add(file);
@@ -261,30 +265,33 @@ public final class CertCommand implements Runnable {
 
   @Command(name = "list", description = "Lists all certificates with holder, expiry and addresses.")
   int list(@Mixin ClusterOptions options) throws IOException {
-    Target target = Target.withAuthority(options);
+    Context context = Context.withAuthority(options);
     Instant now = Instant.now();
     Table table = new Table("FILE", "WHO", ">DAYS LEFT", "STATE", "ADDRESSES");
     List<Map<String, @Nullable Object>> documents = new ArrayList<>();
     List<Map.Entry<String, X509Certificate>> all = new ArrayList<>();
-    target.certificates.authorities().forEach(ca -> all.add(Map.entry(CertificateFolder.CA, ca)));
-    all.addAll(target.certificates.issued().entrySet());
+    context
+        .certificates
+        .authorities()
+        .forEach(ca -> all.add(Map.entry(CertificateDirectory.CA, ca)));
+    all.addAll(context.certificates.issuedCertificates().entrySet());
     for (Map.Entry<String, X509Certificate> entry : all) {
       X509Certificate certificate = entry.getValue();
       Instant expires = certificate.getNotAfter().toInstant();
-      String who =
+      String identity =
           CertificateIdentity.of(certificate).stream()
               .map(CertificateIdentity::toString)
               .findFirst()
               .orElse(certificate.getSubjectX500Principal().getName());
-      boolean revoked = target.certificates.isRevoked(certificate);
+      boolean revoked = context.certificates.isRevoked(certificate);
       String state = revoked ? "revoked" : expires.isBefore(now) ? "expired" : "valid";
-      Set<String> addresses = CertificateFolder.addresses(certificate);
+      Set<String> addresses = CertificateDirectory.addresses(certificate);
       long days = Duration.between(now, expires).toDays();
-      table.row(entry.getKey(), who, days, state, String.join(" ", addresses));
+      table.row(entry.getKey(), identity, days, state, String.join(" ", addresses));
       documents.add(
           Json.object(
               "file", entry.getKey(),
-              "identity", who,
+              "identity", identity,
               "expires", expires.toString(),
               "state", state,
               "addresses", addresses));
@@ -301,29 +308,30 @@ public final class CertCommand implements Runnable {
         "revoke ca stops trusting earlier CAs."
       })
   int revoke(
-      @Parameters(paramLabel = "HOLDER", description = HOLDER + " Or ca.") String holder,
+      @Parameters(paramLabel = "HOLDER", description = HOLDER_HELP + " Or ca.") String holder,
       @Mixin ClusterOptions options)
       throws IOException {
-    Target target = Target.withAuthority(options);
-    if (holder.equals(CertificateFolder.CA)) {
-      requireAllSignedByCurrentCa(target.certificates);
-      target.certificates.forgetEarlierAuthorities();
+    Context context = Context.withAuthority(options);
+    if (holder.equals(CertificateDirectory.CA)) {
+      requireAllSignedByCurrentCa(context.certificates);
+      context.certificates.distrustEarlierAuthorities();
     } else {
-      String file = files(target, List.of(holder), target.certificates.issued()).getFirst();
-      target.certificates.revoke(file, Instant.now());
-      if (target.certificates.hasValidPredecessor(file)) {
+      String file =
+          fileNames(context, List.of(holder), context.certificates.issuedCertificates()).getFirst();
+      context.certificates.revoke(file, Instant.now());
+      if (context.certificates.hasValidPredecessor(file)) {
         throw CommandFailure.failed(
             "Revoked, but %s also had a certificate of the earlier authority, which is still valid."
                 .formatted(holder),
             "Revoke it with: flotilla cert revoke ca");
       }
     }
-    String changed = holder.equals(CertificateFolder.CA) ? "ca.crt" : "ca.crl";
+    String changed = holder.equals(CertificateDirectory.CA) ? "ca.crt" : "ca.crl";
     options.print(
         terminal,
         Json.object("revoked", holder),
         "Revoked. Takes effect on other machines once they have %s."
-            .formatted(target.certificates.path().resolve(changed)));
+            .formatted(context.certificates.path().resolve(changed)));
     return ExitCode.DONE;
   }
 
@@ -331,15 +339,17 @@ public final class CertCommand implements Runnable {
    * Fails if a certificate in use was signed by an earlier CA, because distrusting that CA would
    * lock out the holder.
    */
-  private static void requireAllSignedByCurrentCa(CertificateFolder certificates)
+  private static void requireAllSignedByCurrentCa(CertificateDirectory certificates)
       throws IOException {
     X500Principal current = certificates.authorities().getFirst().getSubjectX500Principal();
-    Map<String, X509Certificate> issued = certificates.issued();
+    Map<String, X509Certificate> issued = certificates.issuedCertificates();
     issued.values().removeIf(certificate -> certificate.getIssuerX500Principal().equals(current));
-    Set<String> earlier = issued.keySet();
-    if (!earlier.isEmpty()) {
+    Set<String> signedByEarlierCa = issued.keySet();
+    if (!signedByEarlierCa.isEmpty()) {
       throw CommandFailure.failed(
-          "An earlier authority signed the certificates of " + String.join(", ", earlier) + ".",
+          "An earlier authority signed the certificates of "
+              + String.join(", ", signedByEarlierCa)
+              + ".",
           "Renew them first, and copy them to their machines: flotilla cert renew");
     }
   }

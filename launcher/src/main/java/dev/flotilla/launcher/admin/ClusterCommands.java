@@ -15,7 +15,7 @@ import dev.flotilla.launcher.connect.ClusterOptions;
 import dev.flotilla.launcher.connect.HttpApi;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
-import dev.flotilla.launcher.options.FlagValues;
+import dev.flotilla.launcher.options.OptionConverters;
 import dev.flotilla.launcher.options.TlsOptions;
 import dev.flotilla.launcher.options.TokenOption;
 import dev.flotilla.launcher.status.BalancerTable;
@@ -79,27 +79,27 @@ public interface ClusterCommands {
       JsonNode groups =
           new HttpApi(balancer.get(), timeout, tls.context(Optional.empty()), token.token())
               .get("/api/status");
-      return balancerStatus(groups, options);
+      return printBalancerStatus(groups, options);
     }
     try (ClusterConnection cluster = options.connect(timeout, hash);
-        RecordedViews views = new RecordedViews(cluster, Duration.ofSeconds(3))) {
+        ClusterViewFetcher views = new ClusterViewFetcher(cluster, Duration.ofSeconds(3))) {
       ClusterTable table = new ClusterTable(cluster.config(), views.fetch(), hash);
       options.print(
           terminal(), table.document(), table.text(terminal(), options.cluster().argument()));
       if (cluster.config().isInsecure()) {
         terminal()
-            .problem(
+            .printErr(
                 "warning: insecure: everybody who reaches the ports is served; see --insecure");
       }
       return exitCode(table.isServing());
     }
   }
 
-  private static int exitCode(boolean serves) {
-    return serves ? ExitCode.DONE : ExitCode.NO_QUORUM;
+  private static int exitCode(boolean serving) {
+    return serving ? ExitCode.DONE : ExitCode.NO_QUORUM;
   }
 
-  private int balancerStatus(JsonNode status, ClusterOptions options) {
+  private int printBalancerStatus(JsonNode status, ClusterOptions options) {
     Table table = new Table("GROUP", "KIND", "LEADER", "ADDRESS", ">TERM", ">SLOTS", "MEMBERS");
     List<String> leaderless = new ArrayList<>();
     for (JsonNode group : status.path("groups")) {
@@ -125,15 +125,15 @@ public interface ClusterCommands {
     List<String> lines = new ArrayList<>(List.of(table.text(terminal()), ""));
     if (status.has("progress")) {
       lines.addAll(
-          ClusterTable.changes(
+          ClusterTable.changeLines(
               status.path("spareNodes").valueStream().map(JsonNode::asString).toList(),
               Json.MAPPER
                   .readerFor(Overview.Progress.class)
                   .without(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
                   .readValue(status.path("progress"))));
     }
-    lines.addAll(SiteLines.of(listIn(status, "sites", Site.class)));
-    List<BackupTarget> targets = listIn(status, "backupTargets", BackupTarget.class);
+    lines.addAll(SiteLines.of(readList(status, "sites", Site.class)));
+    List<BackupTarget> targets = readList(status, "backupTargets", BackupTarget.class);
     if (!targets.isEmpty()) {
       JsonNode age = status.path("restorableAgeMillis");
       lines.addAll(ClusterTable.backupLines(targets, age.isNumber() ? age.asLong() : null));
@@ -142,11 +142,11 @@ public interface ClusterCommands {
       lines.add(ClusterTable.staleReadsLine(status.path("staleReadsMillis").asLong()));
     }
     if (!status.path("balancers").isEmpty()) {
-      lines.add(BalancerTable.summary(listIn(status, "balancers", BalancerSummary.class)));
+      lines.add(BalancerTable.summary(readList(status, "balancers", BalancerSummary.class)));
     }
-    lines.addAll(ClusterTable.lockLines(listIn(status, "locks", GroupLocks.class)));
-    lines.addAll(QuotaTable.summary(listIn(status, "quotas", QuotaStatus.class)));
-    listIn(status, "hotSlots", HotSlot.class)
+    lines.addAll(ClusterTable.lockLines(readList(status, "locks", GroupLocks.class)));
+    lines.addAll(QuotaTable.summary(readList(status, "quotas", QuotaStatus.class)));
+    readList(status, "hotSlots", HotSlot.class)
         .forEach(hot -> lines.add(terminal().yellow(hot.text())));
     status.path("findings").forEach(finding -> lines.add(finding.path("text").asString("")));
     UnaryOperator<String> colour =
@@ -163,7 +163,7 @@ public interface ClusterCommands {
    * Deserializes a list-valued field of a balancer's status. Returns an empty list if the field is
    * absent, as in responses from older releases.
    */
-  static <T> List<T> listIn(JsonNode status, String field, Class<T> type) {
+  static <T> List<T> readList(JsonNode status, String field, Class<T> type) {
     return Json.MAPPER
         .readerForListOf(type)
         .without(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
@@ -184,13 +184,13 @@ public interface ClusterCommands {
         "  flotilla health -c http://host:8080 --timeout 2s"
       })
   default int health(@Mixin ClientOptions options) {
-    HttpApi.Response answer = options.client().post("/api/health", Map.of());
-    if (!answer.document().has("groups")) {
-      throw CommandFailure.failed(answer.detail(), "Is it a balancer of this version?");
+    HttpApi.Response response = options.client().post("/api/health", Map.of());
+    if (!response.document().has("groups")) {
+      throw CommandFailure.failed(response.detail(), "Is it a balancer of this version?");
     }
     List<String> unhealthy = new ArrayList<>();
     Table table = new Table("GROUP", "HEALTH", ">TOOK", "LEADER", ">TERM", "");
-    for (JsonNode group : answer.document().path("groups")) {
+    for (JsonNode group : response.document().path("groups")) {
       boolean ok = group.path("ok").asBoolean(false);
       String name = group.path("group").asString("?");
       if (!ok) {
@@ -208,7 +208,7 @@ public interface ClusterCommands {
         unhealthy.isEmpty()
             ? terminal().green("Every group takes writes.")
             : terminal().red("Took no write: " + String.join(", ", unhealthy));
-    options.print(terminal(), answer.document(), table.text(terminal()), "", conclusion);
+    options.print(terminal(), response.document(), table.text(terminal()), "", conclusion);
     return exitCode(unhealthy.isEmpty());
   }
 
@@ -232,7 +232,7 @@ public interface ClusterCommands {
               names = "--timeout",
               paramLabel = "TIME",
               defaultValue = "20s",
-              converter = FlagValues.Wait.class,
+              converter = OptionConverters.Timeout.class,
               description = "How long to poll, as in 20s. Default: 20s.")
           Duration timeout)
       throws InterruptedException {
@@ -291,7 +291,7 @@ public interface ClusterCommands {
               names = "--every",
               paramLabel = "TIME",
               defaultValue = "1s",
-              converter = FlagValues.Wait.class,
+              converter = OptionConverters.Timeout.class,
               description = "Polling interval, as in 500ms. Default: 1s.")
           Duration every,
       @Option(
@@ -304,14 +304,14 @@ public interface ClusterCommands {
     if (every.toMillis() < 50) {
       throw CommandFailure.usage("--every: expected at least 50ms", "");
     }
-    boolean serves = true;
-    Deque<String> shown = new ArrayDeque<>();
+    boolean serving = true;
+    Deque<String> recentEvents = new ArrayDeque<>();
     try (ClusterConnection cluster = options.connect(Duration.ofMillis(900), false);
-        RecordedViews views = new RecordedViews(cluster, Duration.ofMillis(900))) {
+        ClusterViewFetcher views = new ClusterViewFetcher(cluster, Duration.ofMillis(900))) {
       for (long polls = 1; count == 0 || polls <= count; polls++) {
         ClusterView view = views.fetch();
         ClusterTable table = new ClusterTable(cluster.config(), view, false);
-        serves = table.isServing();
+        serving = table.isServing();
         // The first view contains all events from before the command started.
         List<ClusterEvent> events = polls == 1 ? List.of() : view.events();
         if (options.json()) {
@@ -319,35 +319,36 @@ public interface ClusterCommands {
           document.put("changes", events.stream().map(ClusterEvent::text).toList());
           terminal().line(Json.text(document));
         } else {
-          show(table.text(terminal(), options.cluster().argument()), events, shown);
+          show(table.text(terminal(), options.cluster().argument()), events, recentEvents);
         }
         if (count == 0 || polls < count) {
           Thread.sleep(every);
         }
       }
     }
-    return exitCode(serves);
+    return exitCode(serving);
   }
 
-  private void show(String table, List<ClusterEvent> events, Deque<String> shown) {
+  private void show(String table, List<ClusterEvent> events, Deque<String> recentEvents) {
     List<String> eventLines =
         events.stream()
-            .map(event -> ClusterTable.time(event.atMillis()) + "  " + event.text())
+            .map(event -> ClusterTable.formatTime(event.atMillis()) + "  " + event.text())
             .toList();
     if (!terminal().isInteractive()) {
       eventLines.forEach(terminal()::line);
       return;
     }
-    shown.addAll(eventLines);
-    while (shown.size() > 12) {
-      shown.removeFirst();
+    recentEvents.addAll(eventLines);
+    while (recentEvents.size() > 12) {
+      recentEvents.removeFirst();
     }
     List<String> page = new ArrayList<>();
-    page.add(terminal().bold("flotilla") + "  " + ClusterTable.time(System.currentTimeMillis()));
+    page.add(
+        terminal().bold("flotilla") + "  " + ClusterTable.formatTime(System.currentTimeMillis()));
     page.add("");
     page.add(table);
     page.add("");
-    page.addAll(shown);
+    page.addAll(recentEvents);
     page.add(terminal().dim("Ctrl-C ends"));
     String homeAndClear = "\u001b[H\u001b[2J";
     terminal().line(homeAndClear + String.join(System.lineSeparator(), page));

@@ -3,12 +3,12 @@ package dev.flotilla.launcher.admin;
 import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.upgrade.UpgradeReport;
 import dev.flotilla.launcher.cluster.SettingWarnings;
+import dev.flotilla.launcher.connect.BootstrapChecks;
 import dev.flotilla.launcher.connect.ClusterConnection;
 import dev.flotilla.launcher.connect.ClusterOptions;
-import dev.flotilla.launcher.connect.NewCluster;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
-import dev.flotilla.launcher.options.FlagValues;
+import dev.flotilla.launcher.options.OptionConverters;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.server.config.ClusterConfig;
@@ -48,7 +48,7 @@ import picocli.CommandLine.Option;
       "  flotilla init --cluster cluster.yaml --timeout 5m      waits longer for nodes that start"
     })
 public final class InitCommand implements Callable<Integer> {
-  private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(2);
+  private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(2);
 
   @Mixin private ClusterOptions options = new ClusterOptions();
 
@@ -56,7 +56,7 @@ public final class InitCommand implements Callable<Integer> {
       names = "--timeout",
       paramLabel = "DURATION",
       defaultValue = "30s",
-      converter = FlagValues.Wait.class,
+      converter = OptionConverters.Timeout.class,
       description = "How long to wait for nodes, and then for leaders. Default: ${DEFAULT-VALUE}.")
   private Duration timeout = Duration.ofSeconds(30);
 
@@ -69,21 +69,22 @@ public final class InitCommand implements Callable<Integer> {
   @Override
   public Integer call() throws InterruptedException {
     ClusterConfig config = options.cluster().config();
-    SettingWarnings.ofFile(config).forEach(terminal::problem);
-    try (ClusterConnection cluster = new ClusterConnection(config, ANSWER_TIMEOUT, false)) {
-      NewCluster nodes =
-          new NewCluster(config, cluster, terminal, timeout, options.cluster().argument());
+    SettingWarnings.ofFile(config).forEach(terminal::printErr);
+    try (ClusterConnection cluster = new ClusterConnection(config, RESPONSE_TIMEOUT, false)) {
+      BootstrapChecks nodes =
+          new BootstrapChecks(config, cluster, terminal, timeout, options.cluster().argument());
       // Do not wait for all nodes if the cluster is already initialised, because some may be down.
       boolean isNew =
-          !NewCluster.isInitialised(
-              config, nodes.awaitNodes("init", view -> NewCluster.isInitialised(config, view)));
+          !BootstrapChecks.isInitialised(
+              config,
+              nodes.awaitNodes("init", view -> BootstrapChecks.isInitialised(config, view)));
       if (isNew) {
         nodes.requireSameClusterFile();
         ClusterView view = cluster.fetchView();
         requireNoRestore(view);
-        mixedReleases(view).ifPresent(terminal::problem);
+        mixedReleasesWarning(view).ifPresent(terminal::printErr);
         requireNoDataElsewhere(config, view);
-        terminal.whenInterrupted(
+        terminal.setInterruptNotice(
             "Groups that are founded go on starting. Repeat the command to finish.");
         bootstrap(config, cluster);
       }
@@ -113,7 +114,7 @@ public final class InitCommand implements Callable<Integer> {
    * cluster at a feature level (the cluster-wide format version) that the older nodes do not
    * support.
    */
-  static Optional<String> mixedReleases(ClusterView view) {
+  static Optional<String> mixedReleasesWarning(ClusterView view) {
     List<String> releases =
         view.nodes().stream()
             .filter(ClusterView.Node::answers)
@@ -134,7 +135,7 @@ public final class InitCommand implements Callable<Integer> {
    */
   static void requireNoRestore(ClusterView view) {
     if (view.nodes().stream().anyMatch(node -> node.status().getGeneration() != 0)) {
-      throw NewCluster.refused(
+      throw BootstrapChecks.preconditionFailed(
           "a restore has started on these nodes.",
           "Repeat flotilla restore to finish it, or start the nodes again with empty folders.");
     }
@@ -143,7 +144,7 @@ public final class InitCommand implements Callable<Integer> {
   private static void requireNoDataElsewhere(ClusterConfig config, ClusterView view) {
     Optional<String> group = groupHeldOnlyByLaterMembers(config, view);
     if (group.isPresent()) {
-      throw NewCluster.refused(
+      throw BootstrapChecks.preconditionFailed(
           "The group " + group.get() + " has data, but its initial members have lost theirs.",
           "Its current members have the data: flotilla members add %s NODE gives it to the others."
               .formatted(group.get()));
@@ -172,10 +173,10 @@ public final class InitCommand implements Callable<Integer> {
   }
 
   private void bootstrap(ClusterConfig config, ClusterConnection cluster) {
-    List<Integer> last = config.meta().nodes();
+    List<Integer> metaNodes = config.meta().nodes();
     List<ClusterConfig.Node> order =
         config.nodes().stream()
-            .sorted(Comparator.comparing(node -> last.contains(node.id())))
+            .sorted(Comparator.comparing(node -> metaNodes.contains(node.id())))
             .toList();
     for (ClusterConfig.Node node : order) {
       Deadline deadline = Deadline.after(timeout.toMillis(), TimeUnit.MILLISECONDS);
@@ -188,14 +189,14 @@ public final class InitCommand implements Callable<Integer> {
     }
   }
 
-  private void awaitLeaders(NewCluster nodes, boolean isNew) throws InterruptedException {
-    List<String> without = nodes.awaitLeaders();
-    if (!without.isEmpty()) {
+  private void awaitLeaders(BootstrapChecks nodes, boolean isNew) throws InterruptedException {
+    List<String> leaderless = nodes.awaitLeaders();
+    if (!leaderless.isEmpty()) {
       throw CommandFailure.noQuorum(
           (isNew
                   ? "All nodes are initialised, but there is no leader yet of "
                   : "The cluster is already initialised; nothing was changed. But there is no leader of ")
-              + String.join(", ", without)
+              + String.join(", ", leaderless)
               + ".",
           "See: flotilla status" + options.cluster().argument());
     }

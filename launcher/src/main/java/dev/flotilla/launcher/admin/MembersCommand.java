@@ -7,7 +7,7 @@ import dev.flotilla.control.cluster.Diagnosis;
 import dev.flotilla.launcher.connect.ClusterConnection;
 import dev.flotilla.launcher.connect.ClusterOptions;
 import dev.flotilla.launcher.exit.ExitCode;
-import dev.flotilla.launcher.options.FlagValues;
+import dev.flotilla.launcher.options.OptionConverters;
 import dev.flotilla.launcher.status.ClusterTable;
 import dev.flotilla.launcher.terminal.Table;
 import dev.flotilla.launcher.terminal.Table.Cell;
@@ -90,8 +90,8 @@ public final class MembersCommand implements Callable<Integer> {
               description = "As in g1. Default: all groups.")
           @Nullable String group) {
     try (ClusterConnection cluster = options.connect(STATUS_TIMEOUT, false)) {
-      String wanted = group == null ? null : cluster.config().groupNamed(group).name();
-      ClusterView view = cluster.fetchView().only(wanted);
+      String groupFilter = group == null ? null : cluster.config().groupNamed(group).name();
+      ClusterView view = cluster.fetchView().restrictTo(groupFilter);
       ClusterConfig config = cluster.config();
       Diagnosis diagnosis = view.diagnosis();
       List<?> groups = view.groups().stream().map(each -> document(config, each)).toList();
@@ -197,7 +197,7 @@ public final class MembersCommand implements Callable<Integer> {
           String node)
       throws InterruptedException {
     try (Reconfiguration change = new Reconfiguration(terminal, options, group, leaderTimeout)) {
-      return change.remove(node).run(Reconfiguration.NO_CATCH_UP);
+      return change.remove(node).run(Reconfiguration.REMOVAL_TIMEOUT);
     }
   }
 
@@ -237,7 +237,7 @@ public final class MembersCommand implements Callable<Integer> {
     @Option(
         names = "--timeout",
         paramLabel = "TIME",
-        converter = FlagValues.Wait.class,
+        converter = OptionConverters.Timeout.class,
         description =
             "How long the new member may take to catch up, as in 90s or 1h. After that it is removed again and nothing has changed. Default: 10m.")
     private Duration timeout = Duration.ofMinutes(10);

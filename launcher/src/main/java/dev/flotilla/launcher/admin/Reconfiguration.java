@@ -40,13 +40,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class Reconfiguration implements AutoCloseable {
   /** The timeout of a change that adds no member, and therefore has no catch-up phase. */
-  static final Duration NO_CATCH_UP = Duration.ofSeconds(30);
+  static final Duration REMOVAL_TIMEOUT = Duration.ofSeconds(30);
 
-  private static final long PAUSE_MILLIS = 200;
+  private static final long RETRY_DELAY_MILLIS = 200;
   private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(2);
 
   /** Extra time for finding leaders and for the steps that follow the catch-up. */
-  private static final Duration GRACE = Duration.ofSeconds(20);
+  private static final Duration GRACE_PERIOD = Duration.ofSeconds(20);
 
   private final Terminal terminal;
   private final ClusterOptions options;
@@ -56,14 +56,14 @@ final class Reconfiguration implements AutoCloseable {
   private final Duration leaderTimeout;
 
   /** The id of the node to add, or 0 if there is none. */
-  private int added;
+  private int nodeToAdd;
 
   private String address = "";
 
   /** The id of the node to remove, or 0 if there is none. */
-  private int removed;
+  private int nodeToRemove;
 
-  private ChangeStage shown = ChangeStage.CHANGE_STAGE_UNSPECIFIED;
+  private ChangeStage lastPrintedStage = ChangeStage.CHANGE_STAGE_UNSPECIFIED;
 
   Reconfiguration(Terminal terminal, ClusterOptions options, String group, Duration leaderTimeout) {
     this.terminal = terminal;
@@ -82,27 +82,30 @@ final class Reconfiguration implements AutoCloseable {
   /**
    * Sets the node to add.
    *
-   * @param given the node's gRPC address, or null to use the address in the cluster file
+   * @param explicitAddress the node's gRPC address, or null to use the address in the cluster file
    * @throws CommandFailure if the node could never catch up, because it is unresponsive or hosts no
    *     replica of the group
    */
-  Reconfiguration add(String name, @Nullable String given) {
-    added = node(name);
-    String start =
+  Reconfiguration add(String name, @Nullable String explicitAddress) {
+    nodeToAdd = resolveNodeId(name);
+    String startCommand =
         "flotilla node " + name + " --join " + group.name() + options.cluster().argument();
-    if (given == null) {
+    if (explicitAddress == null) {
       ClusterConfig.Node known = config.node(name).orElse(null);
       if (known == null) {
         throw CommandFailure.usage(
             "The cluster file does not say where " + name + " is.",
-            "Start it with: " + start + ", or name its gRPC address with --address HOST:PORT.");
+            "Start it with: "
+                + startCommand
+                + ", or name its gRPC address with --address HOST:PORT.");
       }
       address = known.grpcAddress();
     } else {
-      HostPort parsed = HostPort.parse(given).orElse(null);
+      HostPort parsed = HostPort.parse(explicitAddress).orElse(null);
       if (parsed == null || parsed.isWildcard()) {
         throw CommandFailure.usage(
-            "--address: expected host:port of the node's gRPC server, found " + given, "");
+            "--address: expected host:port of the node's gRPC server, found " + explicitAddress,
+            "");
       }
       address = parsed.toString();
     }
@@ -111,9 +114,9 @@ final class Reconfiguration implements AutoCloseable {
     NodeStatus status = cluster.status(address).or(() -> cluster.status(address)).orElse(null);
     if (status == null) {
       throw CommandFailure.failed(
-          name + " does not answer at " + address + ".", "Start it first: " + start);
+          name + " does not answer at " + address + ".", "Start it first: " + startCommand);
     }
-    if (status.getNode() != added) {
+    if (status.getNode() != nodeToAdd) {
       throw CommandFailure.failed(
           "At " + address + " is " + status.getName() + ", not " + name + ".",
           "Check the address.");
@@ -125,7 +128,7 @@ final class Reconfiguration implements AutoCloseable {
         && status.getReplicasList().stream().noneMatch(r -> r.getGroup() == group.id())) {
       throw CommandFailure.failed(
           name + " runs, but hosts no replica of " + group.name() + ".",
-          "Stop it and start it with: " + start);
+          "Stop it and start it with: " + startCommand);
     }
     return this;
   }
@@ -136,14 +139,14 @@ final class Reconfiguration implements AutoCloseable {
    * @throws CommandFailure if the node is not a member
    */
   Reconfiguration remove(String name) {
-    removed = node(name);
-    Group now = fetchGroup();
+    nodeToRemove = resolveNodeId(name);
+    Group current = fetchGroup();
     // An earlier, interrupted replacement may have removed the node already.
-    boolean wasReplaced = added != 0 && isVoter(now, added);
-    if (!now.members().isEmpty() && now.member(removed).isEmpty() && !wasReplaced) {
+    boolean wasReplaced = nodeToAdd != 0 && isVoter(current, nodeToAdd);
+    if (!current.members().isEmpty() && current.member(nodeToRemove).isEmpty() && !wasReplaced) {
       throw CommandFailure.notFound(
           name + " is not a member of " + group.name() + ".",
-          "Its members are " + names(now.members()) + ".");
+          "Its members are " + names(current.members()) + ".");
     }
     return this;
   }
@@ -152,7 +155,7 @@ final class Reconfiguration implements AutoCloseable {
    * Returns the id of the named node from the cluster file, falling back to the number at the end
    * of the name.
    */
-  private int node(String name) {
+  private int resolveNodeId(String name) {
     int id = config.node(name).map(ClusterConfig.Node::id).orElse(ClusterDocument.idOf(name));
     if (id < 1 || id > ClusterDocument.MAX_ID) {
       throw CommandFailure.notFound(
@@ -172,22 +175,22 @@ final class Reconfiguration implements AutoCloseable {
 
   private boolean isComplete(Group members) {
     return !members.changing()
-        && (added == 0 || isVoter(members, added))
-        && (removed == 0 || members.member(removed).isEmpty());
+        && (nodeToAdd == 0 || isVoter(members, nodeToAdd))
+        && (nodeToRemove == 0 || members.member(nodeToRemove).isEmpty());
   }
 
-  private ChangeMembersRequest request(Duration catchUp) {
+  private ChangeMembersRequest request(Duration catchUpTimeout) {
     ChangeMembersRequest.Builder request =
         ChangeMembersRequest.newBuilder()
             .setGroup(group.id())
-            .setTimeoutMillis((int) catchUp.toMillis());
-    AddMember add = AddMember.newBuilder().setNode(added).setAddress(address).build();
-    if (added == 0) {
-      request.setRemove(RemoveMember.newBuilder().setNode(removed));
-    } else if (removed == 0) {
+            .setTimeoutMillis((int) catchUpTimeout.toMillis());
+    AddMember add = AddMember.newBuilder().setNode(nodeToAdd).setAddress(address).build();
+    if (nodeToAdd == 0) {
+      request.setRemove(RemoveMember.newBuilder().setNode(nodeToRemove));
+    } else if (nodeToRemove == 0) {
       request.setAdd(add);
     } else {
-      request.setReplace(ReplaceMember.newBuilder().setNode(removed).setReplacement(add));
+      request.setReplace(ReplaceMember.newBuilder().setNode(nodeToRemove).setReplacement(add));
     }
     return request.build();
   }
@@ -195,43 +198,43 @@ final class Reconfiguration implements AutoCloseable {
   /**
    * Runs the change to completion and returns the exit code.
    *
-   * @param catchUp how long the new member may take to catch up
+   * @param catchUpTimeout how long the new member may take to catch up
    * @throws CommandFailure if the group rejects the change, or the outcome is unknown
    */
-  int run(Duration catchUp) throws InterruptedException {
-    long deadline = System.nanoTime() + catchUp.plus(GRACE).toNanos();
+  int run(Duration catchUpTimeout) throws InterruptedException {
+    long deadline = System.nanoTime() + catchUpTimeout.plus(GRACE_PERIOD).toNanos();
     long leaderDeadline = System.nanoTime() + leaderTimeout.toNanos();
-    boolean asked = false;
-    terminal.whenInterrupted(
+    boolean requestSent = false;
+    terminal.setInterruptNotice(
         "The change may go on. Repeat the command to follow it. See also: flotilla members "
             + group.name()
             + options.cluster().argument());
-    warnOfSites();
+    warnAboutSitePlacement();
     while (true) {
-      Group now = fetchGroup();
-      Member leader = now.leader();
+      Group current = fetchGroup();
+      Member leader = current.leader();
       if (leader != null) {
-        if (isComplete(now)) {
-          printDone(now);
+        if (isComplete(current)) {
+          printDone(current);
           return ExitCode.DONE;
         }
-        if (sendChange(leader, catchUp, Duration.ofNanos(deadline - System.nanoTime()))) {
+        if (sendChange(leader, catchUpTimeout, Duration.ofNanos(deadline - System.nanoTime()))) {
           printDone(fetchGroup());
           return ExitCode.DONE;
         }
-        asked = true;
+        requestSent = true;
         leaderDeadline = System.nanoTime() + leaderTimeout.toNanos();
       }
       if (System.nanoTime() - deadline >= 0 || System.nanoTime() - leaderDeadline >= 0) {
         throw CommandFailure.noQuorum(
             group.name()
-                + (asked
+                + (requestSent
                     ? ": leadership was lost, and the outcome is unknown."
                     : ": the group has no leader."),
             "See flotilla members %s%s; repeat the command to continue."
                 .formatted(group.name(), options.cluster().argument()));
       }
-      Thread.sleep(PAUSE_MILLIS);
+      Thread.sleep(RETRY_DELAY_MILLIS);
     }
   }
 
@@ -240,38 +243,40 @@ final class Reconfiguration implements AutoCloseable {
    * centers). Runs before the change, because the change may take a long time and the operator may
    * interrupt it.
    */
-  private void warnOfSites() {
+  private void warnAboutSitePlacement() {
     ClusterLayout layout = cluster.layoutMessage();
     if (layout.getSitesList().isEmpty()) {
       return;
     }
     Map<Integer, String> zones = new TreeMap<>();
     layout.getNodesList().forEach(node -> zones.put(node.getId(), node.getZone()));
-    List<String> after =
+    List<String> voterZones =
         Stream.concat(
-                fetchGroup().voters().stream().map(voter -> voter.node().id()), Stream.of(added))
-            .filter(node -> node != 0 && node != removed)
+                fetchGroup().voters().stream().map(voter -> voter.node().id()),
+                Stream.of(nodeToAdd))
+            .filter(node -> node != 0 && node != nodeToRemove)
             .distinct()
             .map(node -> zones.getOrDefault(node, ""))
             .toList();
     new SiteRule(layout.getSitesList())
-        .warning(group.name(), after)
-        .ifPresent(text -> terminal.problem("warning: after this change " + text));
+        .warning(group.name(), voterZones)
+        .ifPresent(text -> terminal.printErr("warning: after this change " + text));
   }
 
   /**
    * Sends the request to the leader. Returns true if the change is complete, or false if the caller
    * should retry.
    */
-  private boolean sendChange(Member leader, Duration catchUp, Duration left)
+  private boolean sendChange(Member leader, Duration catchUpTimeout, Duration remaining)
       throws InterruptedException {
-    Deadline deadline = Deadline.after(left.toNanos(), TimeUnit.NANOSECONDS);
+    Deadline deadline = Deadline.after(remaining.toNanos(), TimeUnit.NANOSECONDS);
     ChangeMembersProgress last;
     try {
       last =
           cluster
               .admin()
-              .changeMembers(leader.node().address(), request(catchUp), deadline, this::print)
+              .changeMembers(
+                  leader.node().address(), request(catchUpTimeout), deadline, this::print)
               .get()
               .orElse(ChangeMembersProgress.getDefaultInstance());
     } catch (ExecutionException e) {
@@ -281,26 +286,26 @@ final class Reconfiguration implements AutoCloseable {
       throw new CompletionException(e.getCause());
     }
     if (last.getStage() == ChangeStage.CHANGE_STAGE_NOT_APPLIED && !leaderChanged(last, leader)) {
-      String why = last.getMessage();
+      String reason = last.getMessage();
       throw CommandFailure.failed(
           "%s: %s%s Its members are unchanged."
-              .formatted(group.name(), why, why.endsWith(".") ? "" : "."),
+              .formatted(group.name(), reason, reason.endsWith(".") ? "" : "."),
           "See: flotilla members " + group.name() + options.cluster().argument());
     }
     return last.getStage() == ChangeStage.CHANGE_STAGE_DONE;
   }
 
   /** Returns whether the change was rejected because the contacted node is no longer the leader. */
-  private boolean leaderChanged(ChangeMembersProgress refusal, Member asked) {
-    if (refusal.getLeader() != 0) {
-      return refusal.getLeader() != asked.node().id();
+  private boolean leaderChanged(ChangeMembersProgress rejection, Member contacted) {
+    if (rejection.getLeader() != 0) {
+      return rejection.getLeader() != contacted.node().id();
     }
     Member leader = fetchGroup().leader();
-    return leader == null || leader.node().id() != asked.node().id();
+    return leader == null || leader.node().id() != contacted.node().id();
   }
 
   private void print(ChangeMembersProgress step) {
-    String name = config.nodeName(added);
+    String name = config.nodeName(nodeToAdd);
     String text =
         switch (step.getStage()) {
           case CHANGE_STAGE_ADDING_LEARNER -> name + " becomes a learner";
@@ -320,10 +325,10 @@ final class Reconfiguration implements AutoCloseable {
         document.put("lastIndex", step.getLastIndex());
       }
       terminal.line(Json.text(document));
-    } else if (step.getStage() == shown) {
+    } else if (step.getStage() == lastPrintedStage) {
       terminal.progress(group.name() + ": " + text);
     } else {
-      shown = step.getStage();
+      lastPrintedStage = step.getStage();
       terminal.line(group.name() + ": " + text);
     }
   }

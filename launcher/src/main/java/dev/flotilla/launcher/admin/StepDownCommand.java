@@ -41,7 +41,7 @@ import picocli.CommandLine.Parameters;
       "  flotilla step-down n4 -c cluster.yaml"
     })
 public final class StepDownCommand implements Callable<Integer> {
-  private static final int TRANSFER_MILLIS = 3_000;
+  private static final int TRANSFER_TIMEOUT_MILLIS = 3_000;
 
   /** The timeout of a request to a node, including all of the node's leadership transfers. */
   private static final Duration TIMEOUT = Duration.ofSeconds(8);
@@ -99,7 +99,9 @@ public final class StepDownCommand implements Callable<Integer> {
               .admin()
               .transferLeadership(
                   node.grpcAddress(),
-                  TransferLeadershipRequest.newBuilder().setTimeoutMillis(TRANSFER_MILLIS).build(),
+                  TransferLeadershipRequest.newBuilder()
+                      .setTimeoutMillis(TRANSFER_TIMEOUT_MILLIS)
+                      .build(),
                   Deadline.after(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS))
               .join()
               .orElseThrow(() ->

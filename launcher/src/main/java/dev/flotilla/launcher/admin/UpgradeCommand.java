@@ -52,7 +52,7 @@ public final class UpgradeCommand implements Callable<Integer> {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
 
   /** The version assumed for a balancer that reports none. */
-  private static final String OLD_VERSION = "0.1.0";
+  private static final String FALLBACK_VERSION = "0.1.0";
 
   @Mixin private ClusterOptions options = new ClusterOptions();
 
@@ -77,21 +77,21 @@ public final class UpgradeCommand implements Callable<Integer> {
     }
     try (ClusterConnection cluster = options.connect(TIMEOUT, false)) {
       if (action != null) {
-        return finish(cluster);
+        return finalizeUpgrade(cluster);
       }
       UpgradeReport report = new UpgradeReport(cluster.fetchView());
       return show(
-          report, report.level() >= Levels.V0_6 ? quotas(cluster, Duration.ZERO) : List.of());
+          report, report.level() >= Levels.V0_6 ? fetchQuotas(cluster, Duration.ZERO) : List.of());
     }
   }
 
-  private int finish(ClusterConnection cluster) throws IOException, InterruptedException {
-    terminal.whenInterrupted("The upgrade may be finalized. Repeat the command to make sure.");
+  private int finalizeUpgrade(ClusterConnection cluster) throws IOException, InterruptedException {
+    terminal.setInterruptNotice("The upgrade may be finalized. Repeat the command to make sure.");
     boolean changed = ClusterUpgrade.finalizeUpgrade(cluster, force, terminal::progress);
     if (options.cluster().file().isEmpty()) {
       new DataDirectory(options.cluster().directory()).recordFormat();
     }
-    List<QuotaStatus> quotas = quotas(cluster, TIMEOUT);
+    List<QuotaStatus> quotas = fetchQuotas(cluster, TIMEOUT);
     List<String> lines = new ArrayList<>();
     lines.add(
         changed
@@ -109,10 +109,10 @@ public final class UpgradeCommand implements Callable<Integer> {
    * Fetches the quotas, waiting up to {@code wait} for the recount of their usage that an upgrade
    * can trigger. Returns an empty list if the metadata group is unavailable.
    */
-  private static List<QuotaStatus> quotas(ClusterConnection cluster, Duration wait)
+  private static List<QuotaStatus> fetchQuotas(ClusterConnection cluster, Duration wait)
       throws InterruptedException {
     long deadline = System.nanoTime() + wait.toNanos();
-    try (RecordedViews views = new RecordedViews(cluster, TIMEOUT)) {
+    try (ClusterViewFetcher views = new ClusterViewFetcher(cluster, TIMEOUT)) {
       List<QuotaStatus> quotas = views.fetch().quotas();
       while (quotas.stream().anyMatch(QuotaStatus::counting) && System.nanoTime() - deadline < 0) {
         Thread.sleep(POLL_INTERVAL);
@@ -123,7 +123,7 @@ public final class UpgradeCommand implements Callable<Integer> {
   }
 
   private static List<String> recountLines(List<QuotaStatus> quotas) {
-    List<String> lines = new ArrayList<>(QuotaTable.allowances(quotas));
+    List<String> lines = new ArrayList<>(QuotaTable.allowanceLines(quotas));
     if (quotas.stream().anyMatch(QuotaStatus::counting)) {
       lines.add(
           "Quotas are still being counted. If one gets an allowance, flotilla status will name it.");
@@ -155,7 +155,7 @@ public final class UpgradeCommand implements Callable<Integer> {
       if (!report.oldBalancers().isEmpty()) {
         lines.add(
             "A balancer that has stopped is listed for another %d s, and finalize waits for that."
-                .formatted(ClusterUpgrade.BALANCER_MEMORY.toSeconds()));
+                .formatted(ClusterUpgrade.BALANCER_RETENTION.toSeconds()));
       }
     }
     options.print(
@@ -188,7 +188,7 @@ public final class UpgradeCommand implements Callable<Integer> {
           node.name(),
           node.address(),
           node.answers() ? node.status().getVersion() : new Cell(node.problem(), terminal::red),
-          node.answers() ? format(node) : null,
+          node.answers() ? formatVersion(node) : null,
           report.isMember(node) ? "" : "in no group");
     }
     report
@@ -204,15 +204,15 @@ public final class UpgradeCommand implements Callable<Integer> {
         "address", node.address(),
         "member", report.isMember(node),
         "version", node.answers() ? node.status().getVersion() : null,
-        "format", node.answers() ? format(node) : null);
+        "format", node.answers() ? formatVersion(node) : null);
   }
 
-  private static int format(ClusterView.Node node) {
+  private static int formatVersion(ClusterView.Node node) {
     return Math.max(Levels.V0_1, node.status().getFormat());
   }
 
   private static String version(BalancerStatus balancer) {
     String version = balancer.getProgram().getVersion();
-    return version.isEmpty() ? OLD_VERSION : version;
+    return version.isEmpty() ? FALLBACK_VERSION : version;
   }
 }

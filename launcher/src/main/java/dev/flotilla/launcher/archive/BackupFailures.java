@@ -17,18 +17,20 @@ public final class BackupFailures {
   private BackupFailures() {}
 
   public static CommandFailure of(IOException failure) {
-    String text = sentence(Objects.requireNonNullElse(failure.getMessage(), failure.toString()));
+    String text = toSentence(Objects.requireNonNullElse(failure.getMessage(), failure.toString()));
     return switch (failure) {
-      case SourceException cluster when cluster.reason() == SourceException.Reason.UNAVAILABLE ->
+      case SourceException sourceFailure
+          when sourceFailure.reason() == SourceException.Reason.UNAVAILABLE ->
           new CommandFailure(ExitCode.NO_QUORUM, text, "See flotilla status.", failure);
-      case ArchiveException object when object.reason() == ArchiveException.Reason.ARCHIVED ->
+      case ArchiveException archiveFailure
+          when archiveFailure.reason() == ArchiveException.Reason.ARCHIVED ->
           CommandFailure.failed(text, "flotilla backup verify names all such objects.", failure);
-      case ArchiveException object when object.concernsOneObject() ->
+      case ArchiveException archiveFailure when archiveFailure.concernsOneObject() ->
           CommandFailure.failed(text, "flotilla backup verify names all damage.", failure);
       case AccessDeniedException denied ->
           CommandFailure.failed(
-              denied.getFile() + ": permission denied.", adviceOnRights(denied), failure);
-      default -> CommandFailure.failed(text, adviceOnRights(failure), failure);
+              denied.getFile() + ": permission denied.", permissionAdvice(denied), failure);
+      default -> CommandFailure.failed(text, permissionAdvice(failure), failure);
     };
   }
 
@@ -36,7 +38,7 @@ public final class BackupFailures {
    * Returns advice on file permissions if the file system denied access, and otherwise an empty
    * string.
    */
-  private static String adviceOnRights(Throwable failure) {
+  private static String permissionAdvice(Throwable failure) {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       if (cause instanceof AccessDeniedException denied) {
         return "Run the command as the owner of %s, or give this user the folder with chown -R."
@@ -48,15 +50,15 @@ public final class BackupFailures {
 
   /**
    * Translates the failure of a command that rebuilds group state from a backup. Such a command
-   * writes only to its {@link WorkFolder}, so a full disk must be the disk of that directory.
+   * writes only to its {@link WorkDirectory}, so a full disk must be the disk of that directory.
    *
-   * @param room the space that the directory needs, such as "twice the data"
+   * @param requiredSpace the space that the directory needs, such as "twice the data"
    */
-  public static CommandFailure ofRebuilding(Exception failure, String room) {
+  public static CommandFailure ofRebuild(Exception failure, String requiredSpace) {
     if (DiskFullException.isCauseOf(failure)) {
       return CommandFailure.failed(
           "There is no room to rebuild the groups.",
-          "Name a folder with room for " + room + " with --work-dir.",
+          "Name a folder with room for " + requiredSpace + " with --work-dir.",
           failure);
     }
     return of(
@@ -67,10 +69,10 @@ public final class BackupFailures {
    * Formats a message as a sentence with a final period. Only a few known English words are
    * capitalized, so that a leading path or object name is left unchanged.
    */
-  public static String sentence(String text) {
-    String ended = text.endsWith(".") ? text : text + ".";
-    return ended.matches("(?s)(cannot|wrong|the|several|there|another|no|a) .*")
-        ? Character.toUpperCase(ended.charAt(0)) + ended.substring(1)
-        : ended;
+  public static String toSentence(String text) {
+    String punctuated = text.endsWith(".") ? text : text + ".";
+    return punctuated.matches("(?s)(cannot|wrong|the|several|there|another|no|a) .*")
+        ? Character.toUpperCase(punctuated.charAt(0)) + punctuated.substring(1)
+        : punctuated;
   }
 }

@@ -29,7 +29,7 @@ public final class OpenArchive implements AutoCloseable {
   private static final int THREADS = 4;
 
   private final Target target;
-  private final ExecutorService threads =
+  private final ExecutorService executor =
       Executors.newFixedThreadPool(
           THREADS, Thread.ofPlatform().daemon().name("backup-", 1).factory());
   private final Archive archive;
@@ -42,7 +42,7 @@ public final class OpenArchive implements AutoCloseable {
     archive =
         new Archive(
             new ObjectStore(new WatchedTarget(target), encryption, retries),
-            new ParallelWork(threads, THREADS));
+            new ParallelWork(executor, THREADS));
   }
 
   public Archive archive() {
@@ -54,19 +54,19 @@ public final class OpenArchive implements AutoCloseable {
    * one). Unlike {@link Archive#generations(String)}, fails if there are none, because an empty
    * target most likely means a wrong path.
    */
-  public List<Generation> generations(@Nullable String only) throws ArchiveException {
-    List<Generation> generations = archive.generations(only);
+  public List<Generation> generations(@Nullable String nameFilter) throws ArchiveException {
+    List<Generation> generations = archive.generations(nameFilter);
     if (generations.isEmpty()) {
       throw CommandFailure.notFound(
-          target.place() + " has no backup.",
-          archive.otherFolders().orElse("Take one with flotilla backup create."));
+          target.canonicalLocation() + " has no backup.",
+          archive.subdirectoryHint().orElse("Take one with flotilla backup create."));
     }
     return generations;
   }
 
   @Override
   public void close() {
-    threads.shutdown();
+    executor.shutdown();
     target.close();
   }
 }

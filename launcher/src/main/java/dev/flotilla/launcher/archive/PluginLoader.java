@@ -18,34 +18,34 @@ import java.util.ServiceLoader;
  */
 public final class PluginLoader {
   /** The system property in which the start script passes the plugin directory. */
-  private static final String FOLDER_PROPERTY = "flotilla.backupPlugins";
+  private static final String DIRECTORY_PROPERTY = "flotilla.backupPlugins";
 
   private PluginLoader() {}
 
   public static BackupPlugins load() {
-    return load(Path.of(System.getProperty(FOLDER_PROPERTY, "lib/backup")));
+    return load(Path.of(System.getProperty(DIRECTORY_PROPERTY, "lib/backup")));
   }
 
-  private static BackupPlugins load(Path folder) {
+  private static BackupPlugins load(Path directory) {
     List<URL> jars = new ArrayList<>();
-    try (DirectoryStream<Path> files = Files.newDirectoryStream(folder, "*.jar")) {
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, "*.jar")) {
       for (Path jar : files) {
         jars.add(jar.toUri().toURL());
       }
     } catch (IOException e) {
-      throw absent(folder);
+      throw pluginsNotFound(directory);
     }
     // The class loader stays open until the command exits.
     ClassLoader loader =
         new URLClassLoader(jars.toArray(URL[]::new), BackupPlugins.class.getClassLoader());
     return ServiceLoader.load(BackupPlugins.class, loader)
         .findFirst()
-        .orElseThrow(() -> absent(folder));
+        .orElseThrow(() -> pluginsNotFound(directory));
   }
 
-  private static CommandFailure absent(Path folder) {
+  private static CommandFailure pluginsNotFound(Path directory) {
     return CommandFailure.badConfiguration(
-        "The libraries for S3 and encryption are not in " + folder + ".",
+        "The libraries for S3 and encryption are not in " + directory + ".",
         "Install them as docs/start/install.md says.");
   }
 }

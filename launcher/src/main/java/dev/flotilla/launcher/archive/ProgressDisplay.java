@@ -12,16 +12,16 @@ import java.util.function.LongSupplier;
  * error every ten seconds, so a short step prints nothing.
  */
 public final class ProgressDisplay {
-  private static final long LOG_EVERY_NANOS = Duration.ofSeconds(10).toNanos();
+  private static final long LOG_INTERVAL_NANOS = Duration.ofSeconds(10).toNanos();
 
   private final Terminal terminal;
   private final LongSupplier nanoTime;
-  private long loggedNanos;
+  private long lastLogNanos;
 
   private ProgressDisplay(Terminal terminal, LongSupplier nanoTime) {
     this.terminal = terminal;
     this.nanoTime = nanoTime;
-    loggedNanos = nanoTime.getAsLong();
+    lastLogNanos = nanoTime.getAsLong();
   }
 
   public static ProgressMeter meter(Terminal terminal) {
@@ -35,16 +35,16 @@ public final class ProgressDisplay {
   private void show(ProgressMeter.Report report) {
     long now = nanoTime.getAsLong();
     if (terminal.isInteractive()) {
-      terminal.progress(text(report));
+      terminal.progress(format(report));
     } else if (report.doneBytes() == 0) {
-      loggedNanos = now;
-    } else if (now - loggedNanos >= LOG_EVERY_NANOS) {
-      loggedNanos = now;
-      terminal.problem(text(report));
+      lastLogNanos = now;
+    } else if (now - lastLogNanos >= LOG_INTERVAL_NANOS) {
+      lastLogNanos = now;
+      terminal.printErr(format(report));
     }
   }
 
-  private static String text(ProgressMeter.Report report) {
+  private static String format(ProgressMeter.Report report) {
     String bytes = Amounts.bytes(report.doneBytes());
     if (report.totalBytes() > 0) {
       bytes += " of " + Amounts.bytes(report.totalBytes());

@@ -2,7 +2,7 @@ package dev.flotilla.launcher.archive;
 
 import dev.flotilla.backup.archive.RestoreGoal;
 import dev.flotilla.backup.restore.ArchiveSource;
-import dev.flotilla.backup.restore.Floor;
+import dev.flotilla.backup.restore.CounterFloor;
 import dev.flotilla.backup.restore.RestoreSource;
 import dev.flotilla.backup.restore.SnapshotSource;
 import dev.flotilla.launcher.exit.CommandFailure;
@@ -93,8 +93,8 @@ public final class RestoreOptions {
     Supplier<CopyProgress> progress =
         () ->
             new CopyProgress(
-                "read", System::nanoTime, CopyProgress.LOG_INTERVAL, terminal::problem);
-    return new RdbRestoreSource(files.get(), partial, scratch, progress, terminal::problem);
+                "read", System::nanoTime, CopyProgress.LOG_INTERVAL, terminal::printErr);
+    return new RdbRestoreSource(files.get(), partial, scratch, progress, terminal::printErr);
   }
 
   private RestoreSource openBackup(String location, RestoreGoal goal) throws IOException {
@@ -105,7 +105,7 @@ public final class RestoreOptions {
       OpenArchive open = target.open(location);
       return ArchiveSource.open(open.archive(), open::close, goal, generation);
     }
-    refuseForeignFile(Path.of(location));
+    rejectForeignFormat(Path.of(location));
     if (to != null || generation != null) {
       throw CommandFailure.usage(
           location + " is one snapshot, so --to and --generation have nothing to choose.", "");
@@ -113,13 +113,14 @@ public final class RestoreOptions {
     return new SnapshotSource(Path.of(location));
   }
 
-  private static void refuseForeignFile(Path file) throws IOException {
+  private static void rejectForeignFormat(Path file) throws IOException {
     byte[] head;
     try (InputStream in = Files.newInputStream(file)) {
       head = in.readNBytes(ForeignFormats.HEAD_BYTES);
     }
     Optional<String> kind =
-        ForeignFormats.describe(head).filter(words -> !words.equals(ForeignFormats.SNAPSHOT));
+        ForeignFormats.describe(head)
+            .filter(description -> !description.equals(ForeignFormats.SNAPSHOT));
     if (kind.isPresent()) {
       throw CommandFailure.failed(
           file + " is no snapshot of Flotilla. It is " + kind.get() + ".", "");
@@ -127,8 +128,8 @@ public final class RestoreOptions {
   }
 
   private RestoreGoal goal() {
-    if (floor < 0 || floor >= Floor.LIMIT) {
-      throw CommandFailure.usage("--floor must be from 0 to " + (Floor.LIMIT - 1) + ".", "");
+    if (floor < 0 || floor >= CounterFloor.LIMIT) {
+      throw CommandFailure.usage("--floor must be from 0 to " + (CounterFloor.LIMIT - 1) + ".", "");
     }
     return goal(to, now);
   }

@@ -4,7 +4,7 @@ import dev.flotilla.backup.format.Encryption;
 import dev.flotilla.backup.format.ObjectNames;
 import dev.flotilla.backup.plugin.BackupPlugins;
 import dev.flotilla.backup.plugin.S3Settings;
-import dev.flotilla.backup.storage.FolderTarget;
+import dev.flotilla.backup.storage.DirectoryTarget;
 import dev.flotilla.backup.storage.Target;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.options.ClusterOption;
@@ -34,7 +34,7 @@ import picocli.CommandLine.Spec;
 public final class TargetOptions {
   public static final String TARGET_HELP = "A folder, or s3://BUCKET/PREFIX.";
 
-  private static final String TOKEN_FILE = "AWS_WEB_IDENTITY_TOKEN_FILE";
+  private static final String TOKEN_FILE_VARIABLE = "AWS_WEB_IDENTITY_TOKEN_FILE";
 
   private static final Pattern S3_URL =
       Pattern.compile("s3://([A-Za-z0-9][A-Za-z0-9._-]{1,254})(?:/+(.*?))?/*");
@@ -97,7 +97,7 @@ public final class TargetOptions {
   @Spec private CommandSpec command = CommandSpec.create();
 
   private final Map<String, String> environment;
-  private final Path workingFolder;
+  private final Path workingDirectory;
 
   public TargetOptions() {
     this(System.getenv());
@@ -107,10 +107,10 @@ public final class TargetOptions {
     this(environment, Path.of(""));
   }
 
-  /** Creates options that resolve relative target paths against {@code workingFolder}. */
-  public TargetOptions(Map<String, String> environment, Path workingFolder) {
+  /** Creates options that resolve relative target paths against {@code workingDirectory}. */
+  public TargetOptions(Map<String, String> environment, Path workingDirectory) {
     this.environment = environment;
-    this.workingFolder = workingFolder;
+    this.workingDirectory = workingDirectory;
   }
 
   public static boolean isS3(String target) {
@@ -118,7 +118,7 @@ public final class TargetOptions {
   }
 
   public Optional<Path> keyFile() {
-    return Optional.ofNullable(key).or(() -> variable("FLOTILLA_BACKUP_KEY").map(Path::of));
+    return Optional.ofNullable(key).or(() -> env("FLOTILLA_BACKUP_KEY").map(Path::of));
   }
 
   /**
@@ -127,19 +127,20 @@ public final class TargetOptions {
    * @throws CommandFailure if the target, an option or the key file is invalid
    */
   public OpenArchive open(String target) {
-    Target folder = isS3(target) ? null : folder(target);
-    if (folder == null) {
-      TargetSpelling.check(target);
+    Target directory = isS3(target) ? null : openDirectory(target);
+    if (directory == null) {
+      TargetSyntax.check(target);
       var _ = s3Settings(target); // Rejects invalid options before the plugins are loaded.
     }
     Optional<Path> keyFile = keyFile();
-    if (folder != null && keyFile.isEmpty()) {
-      return new OpenArchive(folder, null);
+    if (directory != null && keyFile.isEmpty()) {
+      return new OpenArchive(directory, null);
     }
     BackupPlugins plugins = PluginLoader.load();
     try {
       Encryption encryption = keyFile.isEmpty() ? null : plugins.encryption(keyFile.get());
-      return new OpenArchive(folder == null ? bucket(plugins, target) : folder, encryption);
+      return new OpenArchive(
+          directory == null ? openBucket(plugins, target) : directory, encryption);
     } catch (IOException e) {
       throw BackupFailures.of(e);
     }
@@ -150,23 +151,27 @@ public final class TargetOptions {
    * validation only causes a warning if the directory already contains backups. This keeps existing
    * scripts working.
    */
-  private Target folder(String target) {
+  private Target openDirectory(String target) {
     try {
-      TargetSpelling.check(target);
-      checkOptionsOfS3(target);
-      String place = new FolderTarget(workingFolder.resolve(target)).place();
-      TargetLayout.requireOutsideNodes(Path.of(place));
-      TargetLayout.requireOutsideGenerations(place, at -> new FolderTarget(Path.of(at)));
-    } catch (CommandFailure doubt) {
-      if (target.isBlank() || !TargetLayout.hasGenerations(workingFolder, target)) {
-        throw doubt;
+      TargetSyntax.check(target);
+      checkUnusedS3Options(target);
+      String resolvedPath =
+          new DirectoryTarget(workingDirectory.resolve(target)).canonicalLocation();
+      TargetNesting.requireOutsideNodes(Path.of(resolvedPath));
+      TargetNesting.requireOutsideGenerations(
+          resolvedPath, location -> new DirectoryTarget(Path.of(location)));
+    } catch (CommandFailure rejection) {
+      if (target.isBlank() || !TargetNesting.hasGenerations(workingDirectory, target)) {
+        throw rejection;
       }
       warn(
           "The local folder %s is used, because it has backups. A new one would be refused: %s %s"
               .formatted(
-                  workingFolder.resolve(target).toAbsolutePath(), doubt.text(), doubt.advice()));
+                  workingDirectory.resolve(target).toAbsolutePath(),
+                  rejection.text(),
+                  rejection.advice()));
     }
-    return new FolderTarget(workingFolder.resolve(target));
+    return new DirectoryTarget(workingDirectory.resolve(target));
   }
 
   /**
@@ -174,19 +179,19 @@ public final class TargetOptions {
    * may pass them unconditionally. Fails if the target, such as {@code acme/db}, is not an existing
    * directory and could be a bucket with {@code s3://} left out.
    */
-  private void checkOptionsOfS3(String target) {
-    List<String> given =
+  private void checkUnusedS3Options(String target) {
+    List<String> s3Options =
         arguments().stream()
             .filter(argument -> argument.startsWith("--s3-"))
             .map(argument -> argument.split("=", 2)[0])
             .toList();
-    if (given.isEmpty()) {
+    if (s3Options.isEmpty()) {
       return;
     }
     String mismatch =
         "%s %s for S3, but '%s' names a local folder."
-            .formatted(String.join(", ", given), given.size() == 1 ? "is" : "are", target);
-    if (!target.matches("[./].*") && !Files.isDirectory(workingFolder.resolve(target))) {
+            .formatted(String.join(", ", s3Options), s3Options.size() == 1 ? "is" : "are", target);
+    if (!target.matches("[./].*") && !Files.isDirectory(workingDirectory.resolve(target))) {
       throw CommandFailure.usage(
           mismatch, "Write s3://%s for a bucket, or ./%s for a folder.".formatted(target, target));
     }
@@ -197,16 +202,16 @@ public final class TargetOptions {
     command.commandLine().getErr().println("warning: " + OneLine.printable(text));
   }
 
-  private Target bucket(BackupPlugins plugins, String target) throws IOException {
+  private Target openBucket(BackupPlugins plugins, String target) throws IOException {
     S3Settings s3 = s3Settings(target);
-    TargetLayout.Opener opener = at -> plugins.s3(s3.withPrefix(prefix(at)));
-    TargetLayout.requireOutsideGenerations(s3.location(), opener);
+    TargetNesting.Opener opener = location -> plugins.s3(s3.withPrefix(prefix(location)));
+    TargetNesting.requireOutsideGenerations(s3.location(), opener);
     // Release 0.3.0 kept doubled slashes, which Amazon S3 treats as a different prefix. Use the
     // unnormalized prefix if the backups are there.
     if (!prefix(target).equals(s3.prefix())
-        && TargetLayout.folders(target, opener).stream()
+        && TargetNesting.listDirectories(target, opener).stream()
             .anyMatch(ObjectNames.GENERATION.asMatchPredicate())
-        && TargetLayout.folders(s3.location(), opener).isEmpty()) {
+        && TargetNesting.listDirectories(s3.location(), opener).isEmpty()) {
       return opener.open(target);
     }
     return plugins.s3(s3);
@@ -215,7 +220,7 @@ public final class TargetOptions {
   private static Matcher s3Url(String target) {
     Matcher url = S3_URL.matcher(target);
     if (!url.matches()) {
-      throw TargetSpelling.refusal(target, "");
+      throw TargetSyntax.invalidTarget(target, "");
     }
     return url;
   }
@@ -227,21 +232,22 @@ public final class TargetOptions {
 
   public S3Settings s3Settings(String target) {
     if (target.contains("?")) {
-      throw TargetSpelling.refusal(target, "Use --s3-region and --s3-endpoint instead of a query.");
+      throw TargetSyntax.invalidTarget(
+          target, "Use --s3-region and --s3-endpoint instead of a query.");
     }
     String bucket = s3Url(target).group(1);
     String prefix = prefix(target).replaceAll("/+", "/");
     if (prefix.matches("(.*/)?\\.\\.?/.*")) {
-      throw TargetSpelling.refusal(target, "Write the prefix without . and ..");
+      throw TargetSyntax.invalidTarget(target, "Write the prefix without . and ..");
     }
     Optional<URI> server =
         Optional.ofNullable(endpoint)
-            .or(() -> variable("AWS_ENDPOINT_URL_S3"))
-            .or(() -> variable("AWS_ENDPOINT_URL"))
-            .map(TargetOptions::server);
+            .or(() -> env("AWS_ENDPOINT_URL_S3"))
+            .or(() -> env("AWS_ENDPOINT_URL"))
+            .map(TargetOptions::parseEndpoint);
     server.ifPresent(url -> requireNoBucket(url, bucket));
     String chosenRegion =
-        given(region, "AWS_REGION")
+        optionOrEnv(region, "AWS_REGION")
             .or(() -> server.map(_ -> "us-east-1"))
             .orElseThrow(() ->
                 CommandFailure.usage(
@@ -255,57 +261,57 @@ public final class TargetOptions {
         server.isPresent() && !virtualHost,
         login(server),
         new S3Settings.Route(
-            variable("AWS_CA_BUNDLE").orElse(""),
-            inEitherCase("http_proxy"),
-            inEitherCase("https_proxy"),
-            inEitherCase("no_proxy")),
+            env("AWS_CA_BUNDLE").orElse(""),
+            envInEitherCase("http_proxy"),
+            envInEitherCase("https_proxy"),
+            envInEitherCase("no_proxy")),
         serverSideEncryption());
   }
 
   private S3Settings.@Nullable ServerSideEncryption serverSideEncryption() {
-    String serversKey = given(kmsKey, "FLOTILLA_BACKUP_SSE_KMS_KEY").orElse(null);
-    Optional<String> named = given(sse, "FLOTILLA_BACKUP_SSE");
-    if (named.isEmpty() && serversKey == null) {
+    String kmsKeyId = optionOrEnv(kmsKey, "FLOTILLA_BACKUP_SSE_KMS_KEY").orElse(null);
+    Optional<String> configured = optionOrEnv(sse, "FLOTILLA_BACKUP_SSE");
+    if (configured.isEmpty() && kmsKeyId == null) {
       return null;
     }
-    String wanted = named.orElse("aws:kms");
+    String requested = configured.orElse("aws:kms");
     String algorithm =
         Stream.of("AES256", "aws:kms", "aws:kms:dsse")
-            .filter(wanted::equalsIgnoreCase)
+            .filter(requested::equalsIgnoreCase)
             .findFirst()
             .orElseThrow(() ->
                 CommandFailure.usage(
-                    "--s3-sse: expected AES256, aws:kms or aws:kms:dsse, found " + wanted, ""));
-    if (serversKey != null && algorithm.equals("AES256")) {
+                    "--s3-sse: expected AES256, aws:kms or aws:kms:dsse, found " + requested, ""));
+    if (kmsKeyId != null && algorithm.equals("AES256")) {
       throw CommandFailure.usage(
           "--s3-sse AES256 takes no --s3-sse-kms-key.", "Write aws:kms, or leave out the key.");
     }
-    return new S3Settings.ServerSideEncryption(algorithm, serversKey);
+    return new S3Settings.ServerSideEncryption(algorithm, kmsKeyId);
   }
 
-  private Optional<String> given(@Nullable String option, String variable) {
-    return Optional.ofNullable(option).filter(text -> !text.isBlank()).or(() -> variable(variable));
+  private Optional<String> optionOrEnv(@Nullable String option, String variable) {
+    return Optional.ofNullable(option).filter(text -> !text.isBlank()).or(() -> env(variable));
   }
 
   /**
    * Parses an endpoint URL. The scheme is required, because users would not expect a default of
    * unencrypted HTTP.
    */
-  private static URI server(String given) {
-    if (given.matches(".*[@?#].*")) {
+  private static URI parseEndpoint(String url) {
+    if (url.matches(".*[@?#].*")) {
       throw CommandFailure.usage(
           "--s3-endpoint: expected a URL without a user or a query.",
           "Credentials go into AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.");
     }
-    int scheme = given.indexOf("://");
+    int scheme = url.indexOf("://");
     if (scheme < 0) {
       throw CommandFailure.usage(
-          "--s3-endpoint: expected https://HOST or http://HOST, found " + given,
-          "Write https://" + given);
+          "--s3-endpoint: expected https://HOST or http://HOST, found " + url,
+          "Write https://" + url);
     }
-    return ClusterOption.parse(
-        given.substring(0, scheme).toLowerCase(Locale.ROOT)
-            + given.substring(scheme).replaceFirst("/+$", ""));
+    return ClusterOption.parseUrl(
+        url.substring(0, scheme).toLowerCase(Locale.ROOT)
+            + url.substring(scheme).replaceFirst("/+$", ""));
   }
 
   /**
@@ -325,12 +331,12 @@ public final class TargetOptions {
       case instance -> S3Settings.Role.INSTANCE;
       case container -> S3Settings.Role.CONTAINER;
       case environment ->
-          variable("AWS_ACCESS_KEY_ID").isEmpty() && variable(TOKEN_FILE).isPresent()
+          env("AWS_ACCESS_KEY_ID").isEmpty() && env(TOKEN_FILE_VARIABLE).isPresent()
               ? webIdentity(server)
               : new S3Settings.AccessKey(
-                  required("AWS_ACCESS_KEY_ID"),
-                  required("AWS_SECRET_ACCESS_KEY"),
-                  variable("AWS_SESSION_TOKEN").orElse(null));
+                  requireEnv("AWS_ACCESS_KEY_ID"),
+                  requireEnv("AWS_SECRET_ACCESS_KEY"),
+                  env("AWS_SESSION_TOKEN").orElse(null));
     };
   }
 
@@ -340,17 +346,17 @@ public final class TargetOptions {
    */
   private S3Settings.Login webIdentity(Optional<URI> server) {
     return new S3Settings.WebIdentity(
-        required("AWS_ROLE_ARN"),
-        variable("AWS_ROLE_SESSION_NAME").orElse("flotilla-backup"),
-        required(TOKEN_FILE),
-        variable("AWS_ENDPOINT_URL_STS")
-            .map(TargetOptions::server)
+        requireEnv("AWS_ROLE_ARN"),
+        env("AWS_ROLE_SESSION_NAME").orElse("flotilla-backup"),
+        requireEnv(TOKEN_FILE_VARIABLE),
+        env("AWS_ENDPOINT_URL_STS")
+            .map(TargetOptions::parseEndpoint)
             .or(() -> server.filter(url -> !url.getHost().endsWith(".amazonaws.com")))
             .orElse(null));
   }
 
-  private String required(String name) {
-    return variable(name)
+  private String requireEnv(String name) {
+    return env(name)
         .orElseThrow(() ->
             CommandFailure.usage(
                 "There are no credentials for S3: " + name + " is not set.",
@@ -361,14 +367,14 @@ public final class TargetOptions {
    * Returns an environment variable without surrounding whitespace, or empty if it is unset or
    * blank. Values from Kubernetes Secrets or env files often end with a line break.
    */
-  private Optional<String> variable(String name) {
+  private Optional<String> env(String name) {
     return Optional.ofNullable(environment.get(name))
         .map(String::strip)
         .filter(value -> !value.isEmpty());
   }
 
-  private String inEitherCase(String name) {
-    return variable(name).or(() -> variable(name.toUpperCase(Locale.ROOT))).orElse("");
+  private String envInEitherCase(String name) {
+    return env(name).or(() -> env(name.toUpperCase(Locale.ROOT))).orElse("");
   }
 
   /** Returns the options that were set, as arguments for a child process. */

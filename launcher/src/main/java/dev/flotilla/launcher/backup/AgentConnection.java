@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * The connection from a backup agent (a {@code flotilla backup} process) to the cluster's nodes.
  */
 final class AgentConnection implements AutoCloseable {
-  private static final Duration LEASE_POLL = Duration.ofMillis(500);
+  private static final Duration LEASE_POLL_INTERVAL = Duration.ofMillis(500);
 
   private final @Nullable Credentials credentials;
   private final Network network;
@@ -53,7 +53,7 @@ final class AgentConnection implements AutoCloseable {
    * Acquires the writer lease of the target (the backup storage location) and opens a session. If
    * another writer holds the lease, retries long enough for the lease of a killed writer to expire.
    */
-  WriterSession write(Archive archive, String command, Terminal terminal)
+  WriterSession openWriterSession(Archive archive, String command, Terminal terminal)
       throws IOException, InterruptedException {
     String writer =
         "flotilla backup %s (pid %d on %s)"
@@ -68,9 +68,9 @@ final class AgentConnection implements AutoCloseable {
                 archive,
                 writer,
                 new SystemClock(),
-                other -> Places.areTwo(archive.store().place(), other));
-        if (session.wentBack()) {
-          terminal.problem(
+                other -> TargetLocations.areDistinct(archive.store().canonicalLocation(), other));
+        if (session.wasRolledBack()) {
+          terminal.printErr(
               "The target has cuts that this cluster does not know, as after its folders were put"
                   + " back from a copy. Its backups now go to the generation "
                   + session.generation()
@@ -84,7 +84,7 @@ final class AgentConnection implements AutoCloseable {
         if (first) {
           terminal.progress("waiting for another writer's lease to end");
         }
-        Thread.sleep(LEASE_POLL);
+        Thread.sleep(LEASE_POLL_INTERVAL);
       }
     }
   }

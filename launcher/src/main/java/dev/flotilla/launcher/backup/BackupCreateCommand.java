@@ -52,37 +52,39 @@ final class BackupCreateCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
-    Terminal text = output.json() ? terminal.withoutText() : terminal;
+    Terminal textTerminal = output.json() ? terminal.stderrOnly() : terminal;
     try (OpenArchive open = writeOptions.open(targetOptions, target);
-        AgentConnection agent = new AgentConnection(cluster);
-        WriterSession session = agent.write(open.archive(), "create", text)) {
+        AgentConnection connection = new AgentConnection(cluster);
+        WriterSession session =
+            connection.openWriterSession(open.archive(), "create", textTerminal)) {
       if (session.wasEmptied()) {
-        terminal.problem(
+        terminal.printErr(
             "The target is empty, but the cluster has had backups there. Is its disk mounted?");
       }
-      BackupJob.Result made =
-          new BackupJob(session, ProgressDisplay.meter(text), writeOptions.readBack()).run();
-      BackupManifest backup = made.manifest();
+      BackupJob.Result result =
+          new BackupJob(session, ProgressDisplay.meter(textTerminal), writeOptions.readBack())
+              .run();
+      BackupManifest backup = result.manifest();
       String time = Instant.ofEpochMilli(CutTime.of(backup.getCut())).toString();
-      String place = open.archive().store().place();
+      String location = open.archive().store().canonicalLocation();
       output.print(
           terminal,
           Json.object(
               "id", backup.getId(),
               "time", time,
-              "target", place,
+              "target", location,
               "generation", session.generation(),
               "groups", backup.getGroupsCount(),
-              "bytes", made.bytes(),
-              "sentBytes", made.sentBytes()),
+              "bytes", result.bytes(),
+              "sentBytes", result.sentBytes()),
           "Backup %s is complete: %d groups as of %s, %s, of which %s were sent. It is in %s."
               .formatted(
                   backup.getId(),
                   backup.getGroupsCount(),
                   time,
-                  Amounts.bytes(made.bytes()),
-                  Amounts.bytes(Math.min(made.sentBytes(), made.bytes())),
-                  place));
+                  Amounts.bytes(result.bytes()),
+                  Amounts.bytes(Math.min(result.sentBytes(), result.bytes())),
+                  location));
       return ExitCode.DONE;
     } catch (IOException e) {
       throw BackupFailures.of(e);

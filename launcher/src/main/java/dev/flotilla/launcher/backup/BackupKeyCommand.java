@@ -41,11 +41,11 @@ final class BackupKeyCommand {
           "Adds a key for new backups to a key file. The earlier keys stay, for earlier backups.")
   int rotate(@Parameters(paramLabel = "FILE", description = "The key file.") Path file) {
     try {
-      int keys = PluginLoader.load().rotateKey(file);
+      int keyCount = PluginLoader.load().rotateKey(file);
       terminal.line(
           file
               + " has "
-              + keys
+              + keyCount
               + " keys now. Replace your copies of it, and restart flotilla backup run.");
     } catch (IOException e) {
       throw BackupFailures.of(e);

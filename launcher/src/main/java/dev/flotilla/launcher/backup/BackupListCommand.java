@@ -9,7 +9,7 @@ import dev.flotilla.backup.format.CutTime;
 import dev.flotilla.launcher.archive.BackupFailures;
 import dev.flotilla.launcher.archive.OpenArchive;
 import dev.flotilla.launcher.archive.TargetOptions;
-import dev.flotilla.launcher.backup.Coverage.Gap;
+import dev.flotilla.launcher.backup.RestoreCoverage.Gap;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.options.OutputOption;
 import dev.flotilla.launcher.terminal.Amounts;
@@ -48,7 +48,7 @@ final class BackupListCommand implements Callable<Integer> {
   private String target = "";
 
   @Option(names = "--generation", paramLabel = "NAME", description = "Only this generation.")
-  private @Nullable String only;
+  private @Nullable String generationFilter;
 
   @Mixin private TargetOptions targetOptions = new TargetOptions();
   @Mixin private OutputOption output = new OutputOption();
@@ -62,16 +62,16 @@ final class BackupListCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     List<Generation> generations;
-    List<Coverage> covered = new ArrayList<>();
-    Forecast forecast;
-    String place;
+    List<RestoreCoverage> coverages = new ArrayList<>();
+    RestorePreview preview;
+    String location;
     try (OpenArchive open = targetOptions.open(target)) {
-      place = open.archive().store().place();
-      generations = open.generations(only);
+      location = open.archive().store().canonicalLocation();
+      generations = open.generations(generationFilter);
       for (Generation generation : generations) {
-        covered.add(Coverage.of(open.archive().store(), generation));
+        coverages.add(RestoreCoverage.of(open.archive().store(), generation));
       }
-      forecast = Forecast.of(open.archive(), generations);
+      preview = RestorePreview.of(open.archive(), generations);
     } catch (IOException e) {
       throw BackupFailures.of(e);
     }
@@ -79,21 +79,21 @@ final class BackupListCommand implements Callable<Integer> {
         terminal,
         Json.object(
             "place",
-            place,
+            location,
             "generations",
-            covered.stream().map(BackupListCommand::document).toList(),
+            coverages.stream().map(BackupListCommand::document).toList(),
             "restore",
-            forecast.document()),
-        covered.stream()
-            .map(coverage -> text(coverage, place))
+            preview.document()),
+        coverages.stream()
+            .map(coverage -> text(coverage, location))
             .collect(Collectors.joining(System.lineSeparator().repeat(2))),
-        forecast.text());
-    return !forecast.damaged() && generations.stream().allMatch(it -> it.allProblems().isEmpty())
+        preview.text());
+    return !preview.damaged() && generations.stream().allMatch(it -> it.allProblems().isEmpty())
         ? ExitCode.DONE
         : ExitCode.FAILED;
   }
 
-  private String text(Coverage coverage, String place) {
+  private String text(RestoreCoverage coverage, String location) {
     Generation generation = coverage.generation();
     List<String> lines = new ArrayList<>();
     lines.add(
@@ -103,17 +103,18 @@ final class BackupListCommand implements Callable<Integer> {
                     generation.name(),
                     generation.cluster(),
                     Amounts.bytes(generation.storedBytes()),
-                    place)));
+                    location)));
     Lineage.parent(generation).ifPresent(parent -> lines.add("It descends from " + parent + "."));
     Table backups = new Table("BACKUP", "TIME", ">GROUPS", ">SIZE", "");
     for (BackupManifest backup : generation.backups()) {
       backups.row(
           backup.getId(),
-          time(CutTime.of(backup.getCut())),
+          formatTime(CutTime.of(backup.getCut())),
           backup.getGroupsCount(),
           Amounts.bytes(ManifestObjects.bytes(backup)),
           new Table.Cell(
-              generation.damageOf(backup).map(BackupListCommand::mark).orElse(""), terminal::red));
+              generation.damageOf(backup).map(BackupListCommand::damageLabel).orElse(""),
+              terminal::red));
     }
     lines.add(
         generation.backups().isEmpty() ? "It has no complete backup." : backups.text(terminal));
@@ -129,8 +130,11 @@ final class BackupListCommand implements Callable<Integer> {
         RestorableRange range = ranges.get(i);
         lines.add(
             range.fromMillis() == range.toMillis()
-                ? "Restorable at " + time(range.fromMillis())
-                : "Restorable from " + time(range.fromMillis()) + " to " + time(range.toMillis()));
+                ? "Restorable at " + formatTime(range.fromMillis())
+                : "Restorable from "
+                    + formatTime(range.fromMillis())
+                    + " to "
+                    + formatTime(range.toMillis()));
         if (i < gaps.size()) {
           Gap gap = gaps.get(i);
           lines.add(
@@ -147,11 +151,11 @@ final class BackupListCommand implements Callable<Integer> {
     return String.join(System.lineSeparator(), lines);
   }
 
-  private static String mark(ArchiveException damage) {
+  private static String damageLabel(ArchiveException damage) {
     return damage.reason() == ArchiveException.Reason.ARCHIVED ? "in an archive class" : "damaged";
   }
 
-  private static Map<String, @Nullable Object> document(Coverage coverage) {
+  private static Map<String, @Nullable Object> document(RestoreCoverage coverage) {
     Generation generation = coverage.generation();
     return Json.object(
         "generation", generation.name(),
@@ -163,7 +167,7 @@ final class BackupListCommand implements Callable<Integer> {
                 .map(backup ->
                     Json.object(
                         "id", backup.getId(),
-                        "time", time(CutTime.of(backup.getCut())),
+                        "time", formatTime(CutTime.of(backup.getCut())),
                         "groups", backup.getGroupsCount(),
                         "bytes", ManifestObjects.bytes(backup),
                         "problem",
@@ -172,16 +176,17 @@ final class BackupListCommand implements Callable<Integer> {
         "restorable",
             coverage.ranges().stream()
                 .map(range ->
-                    Json.object("from", time(range.fromMillis()), "to", time(range.toMillis())))
+                    Json.object(
+                        "from", formatTime(range.fromMillis()), "to", formatTime(range.toMillis())))
                 .toList(),
         "gaps",
             coverage.gaps().stream()
                 .map(gap ->
                     Json.object(
                         "after",
-                        time(gap.afterMillis()),
+                        formatTime(gap.afterMillis()),
                         "before",
-                        time(gap.beforeMillis()),
+                        formatTime(gap.beforeMillis()),
                         "reason",
                         gap.reason()))
                 .toList(),
@@ -194,7 +199,7 @@ final class BackupListCommand implements Callable<Integer> {
         .toList();
   }
 
-  private static String time(long millis) {
+  private static String formatTime(long millis) {
     return Instant.ofEpochMilli(millis).toString();
   }
 }

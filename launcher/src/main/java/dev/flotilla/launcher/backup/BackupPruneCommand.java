@@ -1,7 +1,7 @@
 package dev.flotilla.launcher.backup;
 
 import dev.flotilla.backup.format.ArchiveException;
-import dev.flotilla.backup.write.Pruned;
+import dev.flotilla.backup.write.PruneResult;
 import dev.flotilla.backup.write.Pruner;
 import dev.flotilla.backup.write.WriterSession;
 import dev.flotilla.launcher.archive.BackupFailures;
@@ -11,7 +11,7 @@ import dev.flotilla.launcher.archive.TargetOptions;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.options.ClusterOption;
-import dev.flotilla.launcher.options.FlagValues;
+import dev.flotilla.launcher.options.OptionConverters;
 import dev.flotilla.launcher.options.OutputOption;
 import dev.flotilla.launcher.terminal.Amounts;
 import dev.flotilla.launcher.terminal.Terminal;
@@ -50,9 +50,9 @@ final class BackupPruneCommand implements Callable<Integer> {
   @Option(
       names = "--keep",
       paramLabel = "PERIOD",
-      converter = FlagValues.Period.class,
+      converter = OptionConverters.Period.class,
       description = "How far back every time stays restorable, such as 14d. 1m is a minute.")
-  private @Nullable Duration keep;
+  private @Nullable Duration retention;
 
   @Option(
       names = "--drop",
@@ -82,7 +82,7 @@ final class BackupPruneCommand implements Callable<Integer> {
   public Integer call() throws InterruptedException {
     // --keep has no default, because a default could delete backups that "flotilla backup run" is
     // configured to retain.
-    if ((keep == null) == (drop == null)) {
+    if ((retention == null) == (drop == null)) {
       throw CommandFailure.usage(
           "Name either --keep or --drop.",
           "As in: flotilla backup prune " + target + " --keep 14d");
@@ -90,33 +90,35 @@ final class BackupPruneCommand implements Callable<Integer> {
     if (allowLast && drop == null) {
       throw CommandFailure.usage("--allow-last needs --drop with the name of what may go.", "");
     }
-    Terminal text = output.json() ? terminal.withoutText() : terminal;
-    Pruned pruned;
-    String place;
+    Terminal textTerminal = output.json() ? terminal.stderrOnly() : terminal;
+    PruneResult result;
+    String location;
     AtomicReference<Instant> cutOff = new AtomicReference<>();
     try (OpenArchive open = targetOptions.open(target)) {
       var _ = open.generations(null);
-      place = open.archive().store().place();
-      try (AgentConnection agent = new AgentConnection(cluster);
-          WriterSession session = agent.write(open.archive(), "prune", text)) {
-        Pruner pruner = new Pruner(session, ProgressDisplay.meter(text), dryRun);
-        if (keep == null) {
-          pruned = pruner.drop(Objects.requireNonNull(drop), allowLast);
+      location = open.archive().store().canonicalLocation();
+      try (AgentConnection connection = new AgentConnection(cluster);
+          WriterSession session =
+              connection.openWriterSession(open.archive(), "prune", textTerminal)) {
+        Pruner pruner = new Pruner(session, ProgressDisplay.meter(textTerminal), dryRun);
+        if (retention == null) {
+          result = pruner.drop(Objects.requireNonNull(drop), allowLast);
         } else {
           // Print the cut-off before deleting anything: a user who wrote 1m may have meant a month.
-          pruned =
+          result =
               pruner.prune(
-                  keep,
+                  retention,
                   time -> {
                     cutOff.set(time);
-                    text.line("The cut-off is " + time + ". What is restorable since then stays.");
+                    textTerminal.line(
+                        "The cut-off is " + time + ". What is restorable since then stays.");
                   });
         }
       }
     } catch (IOException e) {
       throw BackupFailures.of(e);
     }
-    List<String> problems = pruned.problems();
+    List<String> problems = result.problems();
     output.print(
         terminal,
         Json.object(
@@ -125,35 +127,36 @@ final class BackupPruneCommand implements Callable<Integer> {
             "cutOff",
             Objects.toString(cutOff.get(), null),
             "backups",
-            pruned.backups(),
+            result.backups(),
             "objects",
-            pruned.objects().size(),
+            result.objects().size(),
             "bytes",
-            pruned.bytes(),
+            result.bytes(),
             "problems",
             problems),
         "%s %d objects with %s, and %s. The target is %s."
             .formatted(
                 dryRun ? "Would delete" : "Deleted",
-                pruned.objects().size(),
-                Amounts.bytes(pruned.bytes()),
-                pruned.backups().isEmpty()
+                result.objects().size(),
+                Amounts.bytes(result.bytes()),
+                result.backups().isEmpty()
                     ? "no backup"
-                    : "the backups " + String.join(", ", pruned.backups()),
-                place));
+                    : "the backups " + String.join(", ", result.backups()),
+                location));
     if (!problems.isEmpty()) {
       throw CommandFailure.failed(
-          String.join(" ", problems.stream().map(BackupFailures::sentence).toList()), hint(pruned));
+          String.join(" ", problems.stream().map(BackupFailures::toSentence).toList()),
+          hint(result));
     }
     return ExitCode.DONE;
   }
 
-  private static String hint(Pruned pruned) {
-    if (!pruned.unreadable().isEmpty()) {
-      return "Put it back, or give that backup up with --drop " + pruned.unreadable().getFirst();
+  private static String hint(PruneResult result) {
+    if (!result.unreadable().isEmpty()) {
+      return "Put it back, or give that backup up with --drop " + result.unreadable().getFirst();
     }
-    if (pruned.spared().isEmpty()
-        && pruned.failures().stream().noneMatch(ArchiveException::concernsOneObject)) {
+    if (result.keptAsFallback().isEmpty()
+        && result.failures().stream().noneMatch(ArchiveException::concernsOneObject)) {
       return "Nothing is lost. Prune again when the target allows it.";
     }
     return "Take a new backup. flotilla backup verify names all damage.";

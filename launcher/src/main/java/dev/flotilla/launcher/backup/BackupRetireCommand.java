@@ -46,9 +46,11 @@ final class BackupRetireCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     String name;
-    try (AgentConnection agent = new AgentConnection(cluster)) {
-      name = find(new TreeSet<>(agent.source().record().getRecord().getTargetsMap().keySet()));
-      agent.source().retire(name);
+    try (AgentConnection connection = new AgentConnection(cluster)) {
+      name =
+          resolveTargetName(
+              new TreeSet<>(connection.source().record().getRecord().getTargetsMap().keySet()));
+      connection.source().retire(name);
     } catch (SourceException e) {
       if (e.reason() == SourceException.Reason.REFUSED) {
         throw CommandFailure.failed(
@@ -69,28 +71,28 @@ final class BackupRetireCommand implements Callable<Integer> {
    * Returns the name under which the cluster has recorded the target. Also accepts the path or URL
    * as it was passed to the backup commands, if exactly one recorded target matches.
    */
-  private String find(SortedSet<String> known) throws IOException {
+  private String resolveTargetName(SortedSet<String> known) throws IOException {
     if (known.contains(target)) {
       return target;
     }
-    File folder = new File(target);
+    File directory = new File(target);
     String bucket = target.replaceFirst("/+$", "");
-    List<String> spellings =
+    List<String> candidates =
         List.of(
             bucket,
-            folder.toPath().toAbsolutePath().normalize().toString(),
-            folder.getCanonicalPath());
-    List<String> found =
+            directory.toPath().toAbsolutePath().normalize().toString(),
+            directory.getCanonicalPath());
+    List<String> matches =
         known.stream()
-            .filter(name -> spellings.contains(name) || name.startsWith(bucket + " at "))
+            .filter(name -> candidates.contains(name) || name.startsWith(bucket + " at "))
             .toList();
-    if (found.size() != 1) {
+    if (matches.size() != 1) {
       throw CommandFailure.failed(
-          (found.isEmpty() ? "The cluster knows no target " : "Several targets fit ")
+          (matches.isEmpty() ? "The cluster knows no target " : "Several targets fit ")
               + target
               + ".",
           known.isEmpty() ? "" : "It knows: " + String.join(", ", known));
     }
-    return found.getFirst();
+    return matches.getFirst();
   }
 }

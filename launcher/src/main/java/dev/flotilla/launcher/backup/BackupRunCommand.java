@@ -6,7 +6,7 @@ import dev.flotilla.backup.archive.ParallelWork;
 import dev.flotilla.backup.service.ArchiveService;
 import dev.flotilla.backup.service.ServiceSettings;
 import dev.flotilla.backup.service.ServiceTask;
-import dev.flotilla.backup.storage.FolderTarget;
+import dev.flotilla.backup.storage.DirectoryTarget;
 import dev.flotilla.backup.storage.PrivateFiles;
 import dev.flotilla.backup.write.WriterSession;
 import dev.flotilla.launcher.archive.BackupFailures;
@@ -16,7 +16,7 @@ import dev.flotilla.launcher.archive.TargetOptions;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.options.ClusterOption;
-import dev.flotilla.launcher.options.FlagValues;
+import dev.flotilla.launcher.options.OptionConverters;
 import dev.flotilla.launcher.terminal.StopSignals;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.raft.env.DirectoryLock;
@@ -56,13 +56,13 @@ import picocli.CommandLine.Parameters;
 final class BackupRunCommand implements Callable<Integer> {
   private static final Duration MIN_CUT_PERIOD = Duration.ofMillis(100);
   private static final Duration MAX_CUT_PERIOD = Duration.ofSeconds(30);
-  private static final Duration STOP_TIME = Duration.ofSeconds(15);
+  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(15);
 
   /**
    * The maximum number of groups whose logs are read concurrently. Each read buffers one page of
    * log entries.
    */
-  private static final int LOG_READS = 16;
+  private static final int MAX_CONCURRENT_LOG_READS = 16;
 
   @Parameters(paramLabel = "TARGET", description = TargetOptions.TARGET_HELP)
   private String target = "";
@@ -70,30 +70,30 @@ final class BackupRunCommand implements Callable<Integer> {
   @Option(
       names = "--every",
       paramLabel = "PERIOD",
-      converter = FlagValues.Period.class,
+      converter = OptionConverters.Period.class,
       description = "Time between two backups. Default: 24h.")
-  private Duration every = Duration.ofHours(24);
+  private Duration backupInterval = Duration.ofHours(24);
 
   @Option(
       names = "--keep",
       paramLabel = "PERIOD",
-      converter = FlagValues.Period.class,
+      converter = OptionConverters.Period.class,
       description = "How far back every time stays restorable. Default: 14d.")
-  private Duration keep = Duration.ofDays(14);
+  private Duration retention = Duration.ofDays(14);
 
   @Option(
       names = "--cut-every",
       paramLabel = "DURATION",
-      converter = FlagValues.Wait.class,
+      converter = OptionConverters.Timeout.class,
       description = "Time between two restorable points, from 100ms to 30s. Default: 5s.")
-  private Duration cutEvery = Duration.ofSeconds(5);
+  private Duration cutInterval = Duration.ofSeconds(5);
 
   @Option(
       names = "--prune-every",
       paramLabel = "PERIOD",
-      converter = FlagValues.Period.class,
+      converter = OptionConverters.Period.class,
       description = "Time between two rounds of pruning and of merging small objects. Default: 1h.")
-  private Duration pruneEvery = Duration.ofHours(1);
+  private Duration pruneInterval = Duration.ofHours(1);
 
   @Option(
       names = "--spool",
@@ -104,7 +104,7 @@ final class BackupRunCommand implements Callable<Integer> {
   @Option(
       names = "--spool-limit",
       paramLabel = "SIZE",
-      converter = FlagValues.Size.class,
+      converter = OptionConverters.Size.class,
       description = "The most that the spool holds. Default: 1GiB.")
   private long spoolLimit = 1L << 30;
 
@@ -122,17 +122,17 @@ final class BackupRunCommand implements Callable<Integer> {
   public Integer call() throws InterruptedException {
     ServiceSettings settings = settings();
     try (OpenArchive open = writeOptions.open(targetOptions, target);
-        AgentConnection agent = new AgentConnection(cluster);
-        WriterSession session = agent.write(open.archive(), "run", terminal)) {
+        AgentConnection connection = new AgentConnection(cluster);
+        WriterSession session = connection.openWriterSession(open.archive(), "run", terminal)) {
       String location = open.archive().store().location();
       // Each target gets a separate spool directory.
-      Path folder = spool.resolve(UUID.nameUUIDFromBytes(location.getBytes(UTF_8)).toString());
-      try (DirectoryLock _ = lock(folder)) {
+      Path directory = spool.resolve(UUID.nameUUIDFromBytes(location.getBytes(UTF_8)).toString());
+      try (DirectoryLock _ = lock(directory)) {
         ArchiveService service =
             new ArchiveService(
                 session,
-                new ParallelWork(Thread::startVirtualThread, LOG_READS),
-                segments(folder, location),
+                new ParallelWork(Thread::startVirtualThread, MAX_CONCURRENT_LOG_READS),
+                openSegmentDirectory(directory, location),
                 settings,
                 new SystemClock(),
                 ProgressDisplay.meter(terminal),
@@ -140,7 +140,7 @@ final class BackupRunCommand implements Callable<Integer> {
         StopSignals signals = StopSignals.install();
         log(
             "archiving the cluster %s to %s"
-                .formatted(session.cluster(), open.archive().store().place()));
+                .formatted(session.cluster(), open.archive().store().canonicalLocation()));
         serve(service, signals);
       }
       return ExitCode.DONE;
@@ -150,32 +150,32 @@ final class BackupRunCommand implements Callable<Integer> {
   }
 
   private ServiceSettings settings() {
-    if (cutEvery.compareTo(MIN_CUT_PERIOD) < 0 || cutEvery.compareTo(MAX_CUT_PERIOD) > 0) {
+    if (cutInterval.compareTo(MIN_CUT_PERIOD) < 0 || cutInterval.compareTo(MAX_CUT_PERIOD) > 0) {
       throw CommandFailure.usage("--cut-every: expected a duration from 100ms to 30s.", "");
     }
     return new ServiceSettings(
-        every, keep, cutEvery, pruneEvery, spoolLimit, writeOptions.readBack());
+        backupInterval, retention, cutInterval, pruneInterval, spoolLimit, writeOptions.readBack());
   }
 
   /**
    * Opens the spool's directory of log segments. The directory is recreated if it is deleted,
    * unless it is inside the target, because that would also recreate a target that has disappeared.
    */
-  private static FolderTarget segments(Path folder, String target) {
-    return new FolderTarget(
-        folder.resolve("segments"), !folder.toAbsolutePath().normalize().startsWith(target));
+  private static DirectoryTarget openSegmentDirectory(Path directory, String target) {
+    return new DirectoryTarget(
+        directory.resolve("segments"), !directory.toAbsolutePath().normalize().startsWith(target));
   }
 
-  private static DirectoryLock lock(Path folder) {
+  private static DirectoryLock lock(Path directory) {
     try {
-      PrivateFiles.createFolders(folder);
-      PrivateFiles.restrict(folder);
-      DirectoryLock lock = DirectoryLock.acquire(folder);
-      var _ = PrivateFiles.handOver(folder.resolve("LOCK"));
+      PrivateFiles.createDirectories(directory);
+      PrivateFiles.restrict(directory);
+      DirectoryLock lock = DirectoryLock.acquire(directory);
+      var _ = PrivateFiles.inheritOwner(directory.resolve("LOCK"));
       return lock;
     } catch (IOException e) {
       throw CommandFailure.failed(
-          "The spool " + folder + " cannot be used: " + e + ".",
+          "The spool " + directory + " cannot be used: " + e + ".",
           "Name another folder with --spool.",
           e);
     }
@@ -186,12 +186,12 @@ final class BackupRunCommand implements Callable<Integer> {
     CountDownLatch stop = new CountDownLatch(1);
     List<CompletableFuture<Void>> tasks =
         service.tasks().stream().map(task -> start(task.name(), () -> repeat(task, stop))).toList();
-    CompletableFuture<Object> firstEnd =
+    CompletableFuture<Object> anyTaskEnded =
         CompletableFuture.anyOf(tasks.toArray(CompletableFuture<?>[]::new));
-    boolean asked = signals.awaitOr(firstEnd.exceptionally(_ -> false));
+    boolean stopRequested = signals.awaitOr(anyTaskEnded.exceptionally(_ -> false));
     stop.countDown();
     try {
-      if (asked) {
+      if (stopRequested) {
         // Wait only for the first two tasks, which archive the log. A backup in progress is
         // abandoned; the next backup reuses its objects.
         start(
@@ -200,10 +200,10 @@ final class BackupRunCommand implements Callable<Integer> {
                   tasks.subList(0, 2).forEach(CompletableFuture::join);
                   service.finish();
                 })
-            .get(STOP_TIME.toSeconds(), TimeUnit.SECONDS);
+            .get(STOP_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         log("stopped; the archive has all that was committed until now");
       } else {
-        firstEnd.get();
+        anyTaskEnded.get();
       }
     } catch (TimeoutException e) {
       log("stopped before the newest writes were archived; the next start goes on from here");
@@ -211,7 +211,7 @@ final class BackupRunCommand implements Callable<Integer> {
       if (!(e.getCause() instanceof IOException failure)) {
         throw new IllegalStateException(e.getCause());
       }
-      if (!asked) {
+      if (!stopRequested) {
         throw failure;
       }
       log("stopped before the newest writes were archived: " + failure.getMessage());
@@ -222,15 +222,15 @@ final class BackupRunCommand implements Callable<Integer> {
       throws IOException, InterruptedException {
     Duration pause = Duration.ZERO;
     while (!stop.await(pause.toNanos(), TimeUnit.NANOSECONDS)) {
-      pause = task.stepDespiteBugs();
+      pause = task.stepCatchingUnchecked();
     }
   }
 
-  private interface Blocking {
+  private interface BlockingTask {
     void run() throws IOException, InterruptedException;
   }
 
-  private static CompletableFuture<Void> start(String name, Blocking work) {
+  private static CompletableFuture<Void> start(String name, BlockingTask work) {
     CompletableFuture<Void> ended = new CompletableFuture<>();
     Thread.ofPlatform()
         .daemon()

@@ -9,7 +9,7 @@ import dev.flotilla.launcher.archive.BackupFailures;
 import dev.flotilla.launcher.archive.OpenArchive;
 import dev.flotilla.launcher.archive.ProgressDisplay;
 import dev.flotilla.launcher.archive.TargetOptions;
-import dev.flotilla.launcher.archive.WorkFolder;
+import dev.flotilla.launcher.archive.WorkDirectory;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.options.OutputOption;
@@ -43,7 +43,7 @@ final class BackupVerifyCommand implements Callable<Integer> {
   private String target = "";
 
   @Option(names = "--generation", paramLabel = "NAME", description = "Only this generation.")
-  private @Nullable String only;
+  private @Nullable String generationFilter;
 
   @Option(
       names = "--deep",
@@ -70,73 +70,76 @@ final class BackupVerifyCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     ProgressMeter progress =
-        ProgressDisplay.meter(output.json() ? terminal.withoutText() : terminal);
-    ArchiveVerifier.Findings found;
-    Forecast forecast;
-    String place;
+        ProgressDisplay.meter(output.json() ? terminal.stderrOnly() : terminal);
+    ArchiveVerifier.Findings findings;
+    RestorePreview preview;
+    String location;
     try (OpenArchive open = targetOptions.open(target)) {
       Archive archive = open.archive();
-      place = archive.store().place();
-      found =
+      location = archive.store().canonicalLocation();
+      findings =
           ArchiveVerifier.verify(
               archive,
-              open.generations(only),
+              open.generations(generationFilter),
               deep ? point -> replay(archive, point, progress) : null,
               progress);
-      forecast = Forecast.of(archive, found.generations());
+      preview = RestorePreview.of(archive, findings.generations());
     } catch (IOException | StateStorageException e) {
-      throw BackupFailures.ofRebuilding(e, "twice a backup");
+      throw BackupFailures.ofRebuild(e, "twice a backup");
     }
-    if (found.backups() == 0 && found.problems().isEmpty()) {
+    if (findings.backups() == 0 && findings.problems().isEmpty()) {
       throw CommandFailure.notFound(target + " has no complete backup.", "");
     }
-    boolean intact = found.problems().isEmpty();
-    List<String> lines = new ArrayList<>(found.problems());
-    List<String> whole =
-        found.generations().stream()
+    boolean intact = findings.problems().isEmpty();
+    List<String> lines = new ArrayList<>(findings.problems());
+    List<String> intactBackups =
+        findings.generations().stream()
             .flatMap(generation -> generation.intact().backups().stream())
             .map(BackupManifest::getId)
             .toList();
     if (!intact) {
-      lines.add("Whole backups: " + (whole.isEmpty() ? "none" : String.join(", ", whole)) + ".");
+      lines.add(
+          "Whole backups: "
+              + (intactBackups.isEmpty() ? "none" : String.join(", ", intactBackups))
+              + ".");
     }
-    lines.add(forecast.text());
+    lines.add(preview.text());
     if (intact) {
       lines.add(
           terminal.green(
               "Intact: %d %s, %s%s. The target is %s."
                   .formatted(
-                      found.backups(),
-                      found.backups() == 1 ? "backup" : "backups",
-                      Amounts.bytes(found.bytes()),
+                      findings.backups(),
+                      findings.backups() == 1 ? "backup" : "backups",
+                      Amounts.bytes(findings.bytes()),
                       deep ? ", replayed and audited" : "",
-                      place)));
+                      location)));
     } else {
       lines.add(
           terminal.red(
-              found.affected().isEmpty()
+              findings.affected().isEmpty()
                   ? "No backup is affected. The next backup repairs this."
                   : "Affected backups: "
-                      + String.join(", ", found.affected())
+                      + String.join(", ", findings.affected())
                       + ". Take a new backup now."));
     }
     output.print(
         terminal,
         Json.object(
             "intact", intact,
-            "backups", found.backups(),
-            "bytes", found.bytes(),
-            "problems", found.problems(),
-            "affected", found.affected(),
-            "whole", whole,
-            "restore", forecast.document()),
+            "backups", findings.backups(),
+            "bytes", findings.bytes(),
+            "problems", findings.problems(),
+            "affected", findings.affected(),
+            "whole", intactBackups,
+            "restore", preview.document()),
         lines.toArray(String[]::new));
     return intact ? ExitCode.DONE : ExitCode.FAILED;
   }
 
   private List<String> replay(Archive archive, RestorePoint point, ProgressMeter progress)
       throws IOException {
-    try (WorkFolder work = new WorkFolder(workDirectory)) {
+    try (WorkDirectory work = new WorkDirectory(workDirectory)) {
       return new ReplayCheck(archive, work.workspace(), progress).check(point);
     }
   }

@@ -49,14 +49,14 @@ record CertificateAuthority(X509Certificate certificate, PrivateKey key) {
   /** Certificates are backdated by this much, because other clocks may be behind. */
   private static final Duration CLOCK_SKEW = Duration.ofHours(1);
 
-  private static final String SIGNATURE = "SHA256withECDSA";
+  private static final String SIGNATURE_ALGORITHM = "SHA256withECDSA";
   private static final SecureRandom RANDOM = new SecureRandom();
 
-  record Issued(X509Certificate certificate, PrivateKey key) {}
+  record IssuedCertificate(X509Certificate certificate, PrivateKey key) {}
 
   static CertificateAuthority create(String cluster, Instant now) {
-    KeyPair pair = keys();
-    BigInteger serial = serial();
+    KeyPair pair = generateKeyPair();
+    BigInteger serial = randomSerial();
     // Each CA gets a unique name, so a certificate's issuer identifies the CA.
     X500Name name =
         new X500NameBuilder(BCStyle.INSTANCE)
@@ -91,18 +91,18 @@ record CertificateAuthority(X509Certificate certificate, PrivateKey key) {
    *
    * @param addresses the server's host names and IP addresses; empty for a client certificate
    */
-  Issued issue(
+  IssuedCertificate issue(
       CertificateIdentity identity, Collection<String> addresses, Duration lifetime, Instant now) {
-    KeyPair pair = keys();
-    Instant end = now.plus(lifetime);
-    Instant last = certificate.getNotAfter().toInstant();
+    KeyPair pair = generateKeyPair();
+    Instant expiry = now.plus(lifetime);
+    Instant caExpiry = certificate.getNotAfter().toInstant();
     try {
       JcaX509v3CertificateBuilder builder =
           new JcaX509v3CertificateBuilder(
               X500Name.getInstance(certificate.getSubjectX500Principal().getEncoded()),
-              serial(),
+              randomSerial(),
               Date.from(now.minus(CLOCK_SKEW)),
-              Date.from(end.isAfter(last) ? last : end),
+              Date.from(expiry.isAfter(caExpiry) ? caExpiry : expiry),
               new X500NameBuilder(BCStyle.INSTANCE)
                   .addRDN(BCStyle.O, identity.cluster())
                   .addRDN(BCStyle.OU, identity.role().toString())
@@ -123,14 +123,16 @@ record CertificateAuthority(X509Certificate certificate, PrivateKey key) {
           Extension.authorityKeyIdentifier,
           false,
           new JcaX509ExtensionUtils().createAuthorityKeyIdentifier(certificate));
-      builder.addExtension(Extension.subjectAlternativeName, false, names(identity, addresses));
-      return new Issued(sign(builder, key), pair.getPrivate());
+      builder.addExtension(
+          Extension.subjectAlternativeName, false, subjectAltNames(identity, addresses));
+      return new IssuedCertificate(sign(builder, key), pair.getPrivate());
     } catch (GeneralSecurityException | OperatorCreationException | IOException e) {
       throw new IllegalStateException("cannot create the certificate", e);
     }
   }
 
-  private static GeneralNames names(CertificateIdentity identity, Collection<String> addresses) {
+  private static GeneralNames subjectAltNames(
+      CertificateIdentity identity, Collection<String> addresses) {
     Set<GeneralName> names = new LinkedHashSet<>();
     names.add(new GeneralName(GeneralName.uniformResourceIdentifier, identity.toString()));
     for (String address : addresses) {
@@ -152,14 +154,14 @@ record CertificateAuthority(X509Certificate certificate, PrivateKey key) {
   /**
    * Returns a new CRL with the given certificates added.
    *
-   * @param before the previous CRL, or null if there is none
+   * @param previous the previous CRL, or null if there is none
    */
-  X509CRL revoke(Collection<X509Certificate> revoked, @Nullable X509CRL before, Instant now) {
+  X509CRL revoke(Collection<X509Certificate> revoked, @Nullable X509CRL previous, Instant now) {
     try {
       X509v2CRLBuilder builder =
           new JcaX509v2CRLBuilder(certificate.getSubjectX500Principal(), Date.from(now));
-      if (before != null) {
-        builder.addCRL(new JcaX509CRLHolder(before));
+      if (previous != null) {
+        builder.addCRL(new JcaX509CRLHolder(previous));
       }
       revoked.forEach(certificate ->
           builder.addCRLEntry(
@@ -176,10 +178,10 @@ record CertificateAuthority(X509Certificate certificate, PrivateKey key) {
   }
 
   private static ContentSigner signer(PrivateKey key) throws OperatorCreationException {
-    return new JcaContentSignerBuilder(SIGNATURE).build(key);
+    return new JcaContentSignerBuilder(SIGNATURE_ALGORITHM).build(key);
   }
 
-  private static KeyPair keys() {
+  private static KeyPair generateKeyPair() {
     try {
       KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
       generator.initialize(new ECGenParameterSpec("secp256r1"), RANDOM);
@@ -190,7 +192,7 @@ record CertificateAuthority(X509Certificate certificate, PrivateKey key) {
   }
 
   /** Returns a random positive serial number of 16 bytes; RFC 5280 allows 20. */
-  private static BigInteger serial() {
+  private static BigInteger randomSerial() {
     return new BigInteger(126, RANDOM).setBit(126);
   }
 }

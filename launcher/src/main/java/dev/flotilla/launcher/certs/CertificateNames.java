@@ -4,7 +4,7 @@ import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ClusterConfig.Endpoint;
 import dev.flotilla.server.config.ClusterDocument;
-import dev.flotilla.server.config.FileBalancers;
+import dev.flotilla.server.config.ConfiguredBalancers;
 import dev.flotilla.server.config.HostPort;
 import dev.flotilla.server.config.ProcessCredentials;
 import dev.flotilla.tls.CertificateIdentity;
@@ -29,7 +29,7 @@ public record CertificateNames(String file, CertificateIdentity identity, Set<St
    * The loopback addresses, which are added to every server certificate so that local connections
    * work.
    */
-  private static final List<String> LOCAL = List.of("localhost", "127.0.0.1", "::1");
+  private static final List<String> LOOPBACK_ADDRESSES = List.of("localhost", "127.0.0.1", "::1");
 
   /** The roles that can be specified without a {@code /NAME} suffix. */
   private static final Set<Role> NAMED_BY_ROLE = Set.of(Role.BALANCER, Role.ADMIN, Role.BACKUP);
@@ -38,7 +38,7 @@ public record CertificateNames(String file, CertificateIdentity identity, Set<St
   public static List<CertificateNames> all(ClusterConfig config) {
     List<CertificateNames> all = new ArrayList<>();
     config.nodes().forEach(node -> all.add(of(config, node.name())));
-    if (FileBalancers.hasUnlisted(config)) {
+    if (ConfiguredBalancers.hasUnlisted(config)) {
       all.add(of(config, ProcessCredentials.BALANCER));
     }
     config
@@ -62,21 +62,23 @@ public record CertificateNames(String file, CertificateIdentity identity, Set<St
           CertificateIdentity.node(config.clusterId(), self.id()),
           addresses(List.of(self.grpc(), self.http())));
     }
-    if (FileBalancers.listed(config, name).isPresent() && role(name).isEmpty()) {
+    if (ConfiguredBalancers.findListed(config, name).isPresent() && role(name).isEmpty()) {
       return of(config, ProcessCredentials.BALANCER + "/" + name);
     }
-    int id = ClusterDocument.isName(name) ? ClusterDocument.idOf(name) : 0;
-    if (id >= 1 && id <= ClusterDocument.MAX_ID && config.known(id).isEmpty()) {
+    int id = ClusterDocument.isValidName(name) ? ClusterDocument.idOf(name) : 0;
+    if (id >= 1 && id <= ClusterDocument.MAX_ID && config.findNode(id).isEmpty()) {
       // The node is not in the cluster file and will register itself, so the operator supplies its
       // host with --address.
       return new CertificateNames(
-          name, CertificateIdentity.node(config.clusterId(), id), new LinkedHashSet<>(LOCAL));
+          name,
+          CertificateIdentity.node(config.clusterId(), id),
+          new LinkedHashSet<>(LOOPBACK_ADDRESSES));
     }
     String[] parts = name.split("/", 2);
-    Role role = role(parts[0]).orElseThrow(() -> unknown(config, name));
+    Role role = role(parts[0]).orElseThrow(() -> unknownHolder(config, name));
     String holder = parts.length == 1 ? parts[0] : parts[1];
     if (role == Role.NODE || (parts.length == 1 && !NAMED_BY_ROLE.contains(role))) {
-      throw unknown(config, name);
+      throw unknownHolder(config, name);
     }
     try {
       return new CertificateNames(
@@ -84,7 +86,7 @@ public record CertificateNames(String file, CertificateIdentity identity, Set<St
           new CertificateIdentity(config.clusterId(), role, holder),
           role == Role.BALANCER ? balancerAddresses(config, holder) : Set.of());
     } catch (IllegalArgumentException e) {
-      throw unknown(config, name);
+      throw unknownHolder(config, name);
     }
   }
 
@@ -92,7 +94,7 @@ public record CertificateNames(String file, CertificateIdentity identity, Set<St
     return Stream.of(Role.values()).filter(role -> role.toString().equals(text)).findFirst();
   }
 
-  private static CommandFailure unknown(ClusterConfig config, String name) {
+  private static CommandFailure unknownHolder(ClusterConfig config, String name) {
     return CommandFailure.usage(
         "There is no holder " + name + ".",
         "Name a node (%s), balancer, admin, backup, or ROLE/NAME as in user/anna, client/shop, monitor/prometheus, balancer/b2."
@@ -106,7 +108,9 @@ public record CertificateNames(String file, CertificateIdentity identity, Set<St
    */
   private static Set<String> balancerAddresses(ClusterConfig config, String name) {
     List<ClusterConfig.NamedBalancer> covered =
-        FileBalancers.listed(config, name).map(List::of).orElseGet(() -> FileBalancers.all(config));
+        ConfiguredBalancers.findListed(config, name)
+            .map(List::of)
+            .orElseGet(() -> ConfiguredBalancers.all(config));
     Set<String> addresses =
         addresses(covered.stream().flatMap(each -> each.ports().values().stream()).toList());
     addresses.addAll(config.balancer().hostNames());
@@ -122,7 +126,7 @@ public record CertificateNames(String file, CertificateIdentity identity, Set<St
         }
       }
     }
-    hosts.addAll(LOCAL);
+    hosts.addAll(LOOPBACK_ADDRESSES);
     return hosts;
   }
 }

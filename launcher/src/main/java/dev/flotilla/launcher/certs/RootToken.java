@@ -26,7 +26,7 @@ public final class RootToken {
    */
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
-  private static final long PAUSE_MILLIS = 100;
+  private static final long POLL_MILLIS = 100;
 
   private RootToken() {}
 
@@ -36,7 +36,7 @@ public final class RootToken {
    *
    * @return a warning if the token could not be created
    */
-  public static Optional<String> createMissing(ClusterConfig config)
+  public static Optional<String> createIfMissing(ClusterConfig config)
       throws IOException, InterruptedException {
     ClusterConfig.Tls tls = config.security().tls();
     if (tls == null || !isMissing(config)) {
@@ -50,11 +50,15 @@ public final class RootToken {
               operator.sslContext());
       Attempt last =
           Poller.SYSTEM.poll(
-              () -> enable(balancer), attempt -> !attempt.token.isEmpty(), TIMEOUT, PAUSE_MILLIS);
+              () -> enableAccessControl(balancer),
+              attempt -> !attempt.token.isEmpty(),
+              TIMEOUT,
+              POLL_MILLIS);
       if (last.token.isEmpty()) {
         return Optional.of(warning(last.problem));
       }
-      new CertificateFolder(tls.directory()).write(ProcessFile.ROOT_TOKEN, last.token + "\n", true);
+      new CertificateDirectory(tls.directory())
+          .write(ProcessFile.ROOT_TOKEN, last.token + "\n", true);
       return Optional.empty();
     }
   }
@@ -66,7 +70,7 @@ public final class RootToken {
    */
   public static Optional<String> await(ClusterConfig config, Poller poller)
       throws InterruptedException {
-    return poller.until(() -> !isMissing(config), TIMEOUT.multipliedBy(3), PAUSE_MILLIS)
+    return poller.until(() -> !isMissing(config), TIMEOUT.multipliedBy(3), POLL_MILLIS)
         ? Optional.empty()
         : Optional.of(warning("see flotilla logs up"));
   }
@@ -87,7 +91,7 @@ public final class RootToken {
 
   private record Attempt(String token, String problem) {}
 
-  private static Attempt enable(HttpApi balancer) {
+  private static Attempt enableAccessControl(HttpApi balancer) {
     try {
       HttpApi.Response reply = balancer.post("/api/access", Map.of("action", "enable"));
       return new Attempt(reply.document().path("token").asString(""), reply.detail());

@@ -3,9 +3,9 @@ package dev.flotilla.launcher.chaos;
 import dev.flotilla.balancer.operator.LocalNodes;
 import dev.flotilla.balancer.operator.LocalNodes.RefusedException;
 import dev.flotilla.launcher.cluster.FlotillaProcess;
-import dev.flotilla.launcher.cluster.Inbox;
 import dev.flotilla.launcher.cluster.Poller;
 import dev.flotilla.launcher.cluster.ProcessFile;
+import dev.flotilla.launcher.cluster.SupervisorInbox;
 import dev.flotilla.launcher.connect.HttpApi;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.options.TlsOptions;
@@ -39,7 +39,7 @@ public final class LocalCluster implements LocalNodes {
   }
 
   @Override
-  public String act(Action action, String node) throws RefusedException {
+  public String perform(Action action, String node) throws RefusedException {
     ProcessFile cluster =
         ProcessFile.read(dataDirectory)
             .orElseThrow(() -> new RefusedException("no cluster runs from " + dataDirectory));
@@ -49,8 +49,9 @@ public final class LocalCluster implements LocalNodes {
             .orElseThrow(() -> new RefusedException("the cluster has no node of this name"));
     try {
       return switch (action) {
-        case PARTITION -> network(cluster, entry, "partition", " is cut off from the other nodes");
-        case HEAL -> network(cluster, entry, "heal", " reaches the other nodes again");
+        case PARTITION ->
+            setNetworkFault(cluster, entry, "partition", " is cut off from the other nodes");
+        case HEAL -> setNetworkFault(cluster, entry, "heal", " reaches the other nodes again");
         case RESTART -> restart(cluster, entry);
         case KILL -> signal(cluster, entry, "KILL", "killed");
         case PAUSE -> signal(cluster, entry, "STOP", "paused");
@@ -65,8 +66,8 @@ public final class LocalCluster implements LocalNodes {
   }
 
   /** Returns the node's process, or empty if the node is not running. */
-  private static Optional<ProcessHandle> process(ProcessFile cluster, ProcessFile.NodeEntry node)
-      throws RefusedException {
+  private static Optional<ProcessHandle> findProcess(
+      ProcessFile cluster, ProcessFile.NodeEntry node) throws RefusedException {
     if (!cluster.processes()) {
       throw new RefusedException(
           "all nodes share one process; start the cluster with --processes to do that");
@@ -75,21 +76,21 @@ public final class LocalCluster implements LocalNodes {
   }
 
   private static String signal(
-      ProcessFile cluster, ProcessFile.NodeEntry node, String signal, String done)
+      ProcessFile cluster, ProcessFile.NodeEntry node, String signal, String resultText)
       throws RefusedException, IOException, InterruptedException {
     ProcessHandle process =
-        process(cluster, node)
+        findProcess(cluster, node)
             .orElseThrow(() -> new RefusedException(node.name() + " does not run"));
-    if (!(signal.equals("KILL") ? process.destroyForcibly() : send(signal, process))) {
-      throw new RefusedException(node.name() + " could not be " + done);
+    if (!(signal.equals("KILL") ? process.destroyForcibly() : sendSignal(signal, process))) {
+      throw new RefusedException(node.name() + " could not be " + resultText);
     }
-    return "%s (pid %d) was %s".formatted(node.name(), node.pid(), done);
+    return "%s (pid %d) was %s".formatted(node.name(), node.pid(), resultText);
   }
 
   /**
    * Sends a signal with the {@code kill} command, because Java has no API for SIGSTOP and SIGCONT.
    */
-  private static boolean send(String signal, ProcessHandle process)
+  private static boolean sendSignal(String signal, ProcessHandle process)
       throws IOException, InterruptedException {
     Process kill =
         new ProcessBuilder("kill", "-" + signal, Long.toString(process.pid()))
@@ -104,20 +105,20 @@ public final class LocalCluster implements LocalNodes {
    */
   private String restart(ProcessFile cluster, ProcessFile.NodeEntry node)
       throws RefusedException, IOException, InterruptedException {
-    Optional<ProcessHandle> old = process(cluster, node);
+    Optional<ProcessHandle> old = findProcess(cluster, node);
     if (FlotillaProcess.find(cluster.launcherPid(), "up").isEmpty()) {
       throw new RefusedException("no cluster runs from " + dataDirectory);
     }
     if (old.isPresent()) {
-      end(node, old.get());
+      stopGracefully(node, old.get());
     }
-    Inbox inbox = new Inbox(dataDirectory, cluster.launcherPid());
-    Inbox.Request start = new Inbox.Request(0, node.name());
+    SupervisorInbox inbox = new SupervisorInbox(dataDirectory, cluster.launcherPid());
+    SupervisorInbox.Request start = new SupervisorInbox.Request(0, node.name());
     inbox.add(start);
     try {
       long pid =
           Poller.SYSTEM
-              .poll(() -> nextPid(node), Optional::isPresent, RESTART_TIMEOUT, POLL_MILLIS)
+              .poll(() -> restartedPid(node), Optional::isPresent, RESTART_TIMEOUT, POLL_MILLIS)
               .orElseThrow(() -> new RefusedException("flotilla up did not start " + node.name()));
       return node.name() + " starts again, pid " + pid;
     } finally {
@@ -125,7 +126,7 @@ public final class LocalCluster implements LocalNodes {
     }
   }
 
-  private Optional<Long> nextPid(ProcessFile.NodeEntry before) {
+  private Optional<Long> restartedPid(ProcessFile.NodeEntry before) {
     return ProcessFile.read(dataDirectory)
         .flatMap(cluster -> cluster.node(before.name()))
         .map(ProcessFile.NodeEntry::pid)
@@ -136,19 +137,19 @@ public final class LocalCluster implements LocalNodes {
    * Sends SIGTERM and waits for the node to exit. The node first transfers its leaderships,
    * completes requests in flight and flushes.
    */
-  private static void end(ProcessFile.NodeEntry node, ProcessHandle process)
+  private static void stopGracefully(ProcessFile.NodeEntry node, ProcessHandle process)
       throws RefusedException, IOException, InterruptedException {
-    send("CONT", process); // A paused process does not handle SIGTERM.
+    sendSignal("CONT", process); // A paused process does not handle SIGTERM.
     process.destroy();
-    if (!FlotillaProcess.awaitEnd(process, RESTART_TIMEOUT)) {
+    if (!FlotillaProcess.awaitExit(process, RESTART_TIMEOUT)) {
       throw new RefusedException(
           "%s (pid %d) did not stop within %d s; kill it first"
               .formatted(node.name(), process.pid(), RESTART_TIMEOUT.toSeconds()));
     }
   }
 
-  private static String network(
-      ProcessFile cluster, ProcessFile.NodeEntry node, String what, String done)
+  private static String setNetworkFault(
+      ProcessFile cluster, ProcessFile.NodeEntry node, String operation, String resultText)
       throws RefusedException {
     HttpApi.Response reply;
     try {
@@ -157,12 +158,12 @@ public final class LocalCluster implements LocalNodes {
                   URI.create(cluster.url(node.http())),
                   HTTP_TIMEOUT,
                   new TlsOptions().context(cluster.adminFiles()))
-              .postToNode("/chaos/" + what);
+              .postToNode("/chaos/" + operation);
     } catch (CommandFailure e) {
       throw new RefusedException(node.name() + " does not answer at " + node.http());
     }
     return switch (reply.status()) {
-      case 200 -> node.name() + done;
+      case 200 -> node.name() + resultText;
       case 404 ->
           throw new RefusedException(
               node.name() + " was started without --enable-chaos and cannot be partitioned");

@@ -16,7 +16,7 @@ import dev.flotilla.server.config.ConfigException;
 import dev.flotilla.server.config.LocalLayout;
 import dev.flotilla.server.config.Overrides;
 import dev.flotilla.server.node.PrivateDirectory;
-import dev.flotilla.server.upgrade.NodeFolder;
+import dev.flotilla.server.upgrade.NodeDirectory;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
@@ -58,7 +58,7 @@ public final class DataDirectory {
    * The suffix of a file that is still being written. A killed process may leave such a file
    * behind.
    */
-  private static final String NEXT = ".next";
+  private static final String TEMP_SUFFIX = ".next";
 
   /**
    * How long to wait for the cluster file's lock. Several joining nodes may queue for the lock,
@@ -80,7 +80,7 @@ public final class DataDirectory {
    * @param clusterId the cluster's id, or empty to generate a new one
    * @param keyspaces the names of the etcd-compatible groups (kind {@code mvcc})
    */
-  public record Restoring(String clusterId, List<String> keyspaces) {}
+  public record RestoreSpec(String clusterId, List<String> keyspaces) {}
 
   private final Path path;
 
@@ -121,7 +121,7 @@ public final class DataDirectory {
    * Returns whether the cluster file was written by {@code flotilla up}, in which case joining
    * nodes may add themselves to the file.
    */
-  public static boolean maintains(Path file) {
+  public static boolean isManaged(Path file) {
     return file.endsWith(CONFIG_NAME) && Files.exists(file.resolveSibling(CONFIG_LOCK_NAME));
   }
 
@@ -149,17 +149,17 @@ public final class DataDirectory {
       throws IOException, InterruptedException {
     if (!Files.exists(configFile())) {
       requireEmpty();
-      FileTree.delete(restoreFolder());
+      FileTree.delete(restoreDirectory());
     }
     return update(
         overrides,
         stored -> {
-          ClusterConfig wanted =
+          ClusterConfig requested =
               stored.isPresent()
-                  ? layout.config(path, withoutEarlierValueLimit(withAllGroups(stored.get())))
+                  ? layout.config(path, withoutLegacyValueLimit(withMigratedGroups(stored.get())))
                   : layout.config(newClusterId(), path);
-          stored.ifPresent(before -> requireSameShape(before, wanted));
-          return secure && wanted.security().tls() == null ? withTls(wanted) : wanted;
+          stored.ifPresent(before -> requireSameTopology(before, requested));
+          return secure && requested.security().tls() == null ? withTls(requested) : requested;
         });
   }
 
@@ -167,24 +167,24 @@ public final class DataDirectory {
    * Marks a restore as pending and writes the new cluster's file, unless an interrupted restore has
    * already written that file. The caller must call {@link #prepare} next.
    */
-  public void prepareRestore(LocalLayout layout, Restoring backup)
+  public void prepareRestore(LocalLayout layout, RestoreSpec backup)
       throws IOException, InterruptedException {
     if (!Files.exists(configFile())) {
       requireEmpty();
     }
-    PrivateDirectory.create(restoreFolder());
+    PrivateDirectory.create(restoreDirectory());
     Files.writeString(restoreMarker(), "");
     update(
         Overrides.none(),
         stored ->
             stored.orElseGet(() ->
-                layout.restoring(
+                layout.configForRestore(
                     backup.clusterId().isEmpty() ? newClusterId() : backup.clusterId(),
                     path,
                     backup.keyspaces())));
   }
 
-  public Path restoreFolder() {
+  public Path restoreDirectory() {
     return path.resolve(RESTORE_NAME);
   }
 
@@ -193,7 +193,7 @@ public final class DataDirectory {
    * and deleted when all groups are available.
    */
   public Path restoreMarker() {
-    return restoreFolder().resolve("PENDING");
+    return restoreDirectory().resolve("PENDING");
   }
 
   public boolean isRestoring() {
@@ -204,11 +204,11 @@ public final class DataDirectory {
    * Removes the default value size limit that releases before 0.5 wrote into the file, because the
    * setting would override a limit that is raised later.
    */
-  private static ClusterConfig withoutEarlierValueLimit(ClusterConfig stored) {
-    boolean isEarlier =
+  private static ClusterConfig withoutLegacyValueLimit(ClusterConfig stored) {
+    boolean isLegacy =
         formats(stored).stream().anyMatch(format -> format > 0)
             && formats(stored).stream().allMatch(format -> format < Levels.V0_5);
-    return isEarlier && stored.tuning().limits().maxValueBytes() == ValueLimits.EARLIER_BYTES
+    return isLegacy && stored.tuning().limits().maxValueBytes() == ValueLimits.LEGACY_MAX_BYTES
         ? stored.with(stored.tuning().withoutValueLimit())
         : stored;
   }
@@ -217,18 +217,19 @@ public final class DataDirectory {
    * Adds the etcd group to a cluster whose nodes still have on-disk format 1. Only the migration
    * from format 1 bootstraps a group that is newly added to the file.
    */
-  private static ClusterConfig withAllGroups(ClusterConfig stored) {
+  private static ClusterConfig withMigratedGroups(ClusterConfig stored) {
     return formats(stored).contains(NodeIdentityFile.FORMAT_1)
         ? LocalLayout.withEtcdGroup(stored)
         : stored;
   }
 
   /**
-   * Returns the on-disk format versions of the nodes' directories; see {@link NodeFolder#formatOf}.
+   * Returns the on-disk format versions of the nodes' directories; see {@link
+   * NodeDirectory#formatOf}.
    */
   public static Set<Integer> formats(ClusterConfig config) {
     return config.nodes().stream()
-        .map(node -> NodeFolder.formatOf(config, node))
+        .map(node -> NodeDirectory.formatOf(config, node))
         .collect(Collectors.toSet());
   }
 
@@ -237,7 +238,7 @@ public final class DataDirectory {
    * up} rewrite the file before they check the nodes' directories, so the file itself must make
    * them fail once a downgrade is impossible.
    */
-  private static String text(ClusterConfig config) {
+  private static String toYaml(ClusterConfig config) {
     // Node directories that are new or not yet migrated will get the newest format.
     int format =
         formats(config).stream()
@@ -269,7 +270,8 @@ public final class DataDirectory {
 
   private ClusterConfig withTls(ClusterConfig config) {
     ClusterConfig.Security before = config.security();
-    ClusterConfig.Tls tls = ClusterConfig.Tls.in(path.resolve(ClusterConfig.Tls.DIRECTORY));
+    ClusterConfig.Tls tls =
+        ClusterConfig.Tls.inDirectory(path.resolve(ClusterConfig.Tls.DIRECTORY));
     return config.with(new ClusterConfig.Security(before.admin(), before.insecure(), tls));
   }
 
@@ -278,7 +280,7 @@ public final class DataDirectory {
    * assumed to have lost its data, and must not bootstrap its groups again.
    */
   public void markBootstrapped() throws IOException, InterruptedException {
-    if (stored().filter(ClusterConfig::bootstrap).isPresent()) {
+    if (storedConfig().filter(ClusterConfig::bootstrap).isPresent()) {
       update(Overrides.none(), stored -> stored.orElseThrow().withBootstrap(false));
     }
   }
@@ -287,7 +289,7 @@ public final class DataDirectory {
    * Returns the stored configuration, or empty if there is none. Command-line and environment
    * overrides are not applied, because they apply to one run and must not be written to the file.
    */
-  public Optional<ClusterConfig> stored() {
+  public Optional<ClusterConfig> storedConfig() {
     return Files.exists(configFile())
         ? Optional.of(ClusterYaml.read(configFile(), Overrides.none()))
         : Optional.empty();
@@ -300,7 +302,7 @@ public final class DataDirectory {
    */
   public Optional<LocalLayout> storedLayout() {
     try {
-      return stored().flatMap(LocalLayout::of);
+      return storedConfig().flatMap(LocalLayout::of);
     } catch (ConfigException e) {
       return Optional.empty();
     }
@@ -317,9 +319,9 @@ public final class DataDirectory {
             "Another command has been changing " + path + " for too long.",
             "Look for a flotilla command that hangs.");
       }
-      String text = text(change.apply(stored()));
+      String text = toYaml(change.apply(storedConfig()));
       ClusterConfig effective = ClusterYaml.parse(CONFIG_NAME, text, path, overrides);
-      replace(configFile(), text);
+      replaceAtomically(configFile(), text);
       try (FileChannel directory = FileChannel.open(path, StandardOpenOption.READ)) {
         directory.force(true);
       }
@@ -338,19 +340,19 @@ public final class DataDirectory {
   }
 
   /** Fails if the flags ask for different KV groups or members than the stored cluster has. */
-  private void requireSameShape(ClusterConfig stored, ClusterConfig wanted) {
-    String storedShape = describeLayout(stored);
-    String wantedShape = describeLayout(wanted);
-    if (!storedShape.equals(wantedShape)) {
+  private void requireSameTopology(ClusterConfig stored, ClusterConfig requested) {
+    String storedTopology = describeLayout(stored);
+    String requestedTopology = describeLayout(requested);
+    if (!storedTopology.equals(requestedTopology)) {
       throw CommandFailure.badConfiguration(
           "%s holds cluster %s with %s, but the flags ask for %s."
-              .formatted(path, stored.clusterId(), storedShape, wantedShape),
+              .formatted(path, stored.clusterId(), storedTopology, requestedTopology),
           "Start it as it was (%s), choose another --data-dir, or delete the data with --fresh."
-              .formatted(shapeFlags(stored)));
+              .formatted(topologyFlags(stored)));
     }
   }
 
-  private static String shapeFlags(ClusterConfig stored) {
+  private static String topologyFlags(ClusterConfig stored) {
     int groups = stored.groups(GroupKind.KV).size();
     int members = stored.groups(GroupKind.KV).getFirst().nodes().size();
     return groups == 1 && members == 1
@@ -392,7 +394,7 @@ public final class DataDirectory {
 
   /** Fails if the directory holds anything besides this cluster's data, locks and logs. */
   public void requireOnlyDataOf(ClusterConfig stored) throws IOException {
-    Optional<String> name = entryOtherThan(dataOf(stored));
+    Optional<String> name = entryOtherThan(dataPaths(stored));
     if (name.isPresent()) {
       throw CommandFailure.badConfiguration(
           "%s holds %s, which is not the cluster's data. Nothing was deleted."
@@ -410,23 +412,25 @@ public final class DataDirectory {
     for (Path entry : contents(path)) {
       String name = String.valueOf(entry.getFileName());
       if (!known.contains(entry)
-          && !name.equals(CONFIG_NAME + NEXT)
-          && !List.of(LOCK_NAME, CONFIG_LOCK_NAME, Inbox.NAME, RESTORE_NAME, "logs").contains(name)
-          && !(name.matches("n\\d+|" + ClusterConfig.Tls.DIRECTORY) && isEmptyFolder(entry))) {
+          && !name.equals(CONFIG_NAME + TEMP_SUFFIX)
+          && !List.of(
+                  LOCK_NAME, CONFIG_LOCK_NAME, SupervisorInbox.DIRECTORY_NAME, RESTORE_NAME, "logs")
+              .contains(name)
+          && !(name.matches("n\\d+|" + ClusterConfig.Tls.DIRECTORY) && isEmptyDirectory(entry))) {
         return Optional.of(name);
       }
     }
     return Optional.empty();
   }
 
-  private static boolean isEmptyFolder(Path entry) throws IOException {
+  private static boolean isEmptyDirectory(Path entry) throws IOException {
     return Files.isDirectory(entry) && contents(entry).isEmpty();
   }
 
-  private static List<Path> contents(Path folder) throws IOException {
-    try (Stream<Path> entries = Files.list(folder)) {
+  private static List<Path> contents(Path directory) throws IOException {
+    try (Stream<Path> entries = Files.list(directory)) {
       return entries
-          .filter(entry -> !SystemFiles.includes(String.valueOf(entry.getFileName())))
+          .filter(entry -> !SystemFiles.isSystemFile(String.valueOf(entry.getFileName())))
           .toList();
     }
   }
@@ -446,7 +450,7 @@ public final class DataDirectory {
     try {
       Files.delete(data);
     } catch (FileSystemException e) {
-      if (!isEmptyFolder(data)) {
+      if (!isEmptyDirectory(data)) {
         throw e;
       }
     }
@@ -457,13 +461,14 @@ public final class DataDirectory {
   }
 
   /** Writes the file under another name and renames it, so readers never see a partial file. */
-  static void replace(Path file, String text) throws IOException {
-    Path next = file.resolveSibling(file.getFileName() + NEXT);
-    Files.writeString(next, text);
-    try (FileChannel channel = FileChannel.open(next, StandardOpenOption.WRITE)) {
+  static void replaceAtomically(Path file, String text) throws IOException {
+    Path temporary = file.resolveSibling(file.getFileName() + TEMP_SUFFIX);
+    Files.writeString(temporary, text);
+    try (FileChannel channel = FileChannel.open(temporary, StandardOpenOption.WRITE)) {
       channel.force(true);
     }
-    Files.move(next, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+    Files.move(
+        temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
   }
 
   /**
@@ -473,11 +478,11 @@ public final class DataDirectory {
    * @return whether there was any data
    */
   public boolean clear() throws IOException {
-    Optional<ClusterConfig> found = stored();
+    Optional<ClusterConfig> found = storedConfig();
     if (found.isEmpty()) {
       return false;
     }
-    for (Path data : dataOf(found.get())) {
+    for (Path data : dataPaths(found.get())) {
       delete(data);
     }
     return true;
@@ -487,17 +492,20 @@ public final class DataDirectory {
    * Returns the paths of the cluster's data in deletion order. The cluster file comes last, so that
    * an interrupted deletion can be repeated.
    */
-  private List<Path> dataOf(ClusterConfig stored) {
+  private List<Path> dataPaths(ClusterConfig stored) {
     List<Path> data = new ArrayList<>();
     stored.nodes().forEach(node -> data.add(node.directory()));
     ClusterConfig.Tls tls = stored.security().tls();
     if (tls != null) {
       data.add(tls.directory());
     }
-    data.removeIf(folder -> !folder.startsWith(path) || folder.equals(path));
+    data.removeIf(directory -> !directory.startsWith(path) || directory.equals(path));
     data.addAll(
         List.of(
-            stored.logDirectory(), path.resolve(ProcessFile.NAME), restoreFolder(), configFile()));
+            stored.logDirectory(),
+            path.resolve(ProcessFile.NAME),
+            restoreDirectory(),
+            configFile()));
     return data;
   }
 }

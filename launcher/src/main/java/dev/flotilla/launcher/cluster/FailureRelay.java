@@ -23,7 +23,7 @@ public final class FailureRelay {
    * The interval between reports, which is less than half the time for which the nodes retain a
    * report.
    */
-  static final Duration EVERY = Duration.ofSeconds(5);
+  static final Duration REPORT_INTERVAL = Duration.ofSeconds(5);
 
   private FailureRelay() {}
 
@@ -35,7 +35,7 @@ public final class FailureRelay {
     try (Credentials credentials = ProcessCredentials.load(config, ProcessCredentials.ADMIN);
         Network network = new Network(1).with(credentials);
         GrpcClusterAdmin admin = new GrpcClusterAdmin(network)) {
-      Deadline deadline = Deadline.after(EVERY.toMillis(), TimeUnit.MILLISECONDS);
+      Deadline deadline = Deadline.after(REPORT_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
       config.grpcAddresses().values().stream()
           .map(address -> admin.status(address, request, deadline))
           .toList()

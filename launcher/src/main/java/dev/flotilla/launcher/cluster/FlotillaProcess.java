@@ -9,7 +9,7 @@ import java.util.Optional;
  * are reused, and a zombie counts as alive but has no command line.
  */
 public final class FlotillaProcess {
-  static final String MAIN = "dev.flotilla.launcher.Main";
+  static final String MAIN_CLASS = "dev.flotilla.launcher.Main";
 
   private static final long POLL_MILLIS = 20;
 
@@ -17,20 +17,20 @@ public final class FlotillaProcess {
 
   /**
    * Returns the process with the given id, if it is a Flotilla process whose arguments include all
-   * of {@code words}.
+   * of {@code requiredArguments}.
    */
-  public static Optional<ProcessHandle> find(long pid, String... words) {
-    return ProcessHandle.of(pid).filter(process -> runs(process, words));
+  public static Optional<ProcessHandle> find(long pid, String... requiredArguments) {
+    return ProcessHandle.of(pid).filter(process -> isRunning(process, requiredArguments));
   }
 
-  static boolean runs(ProcessHandle process, String... words) {
+  static boolean isRunning(ProcessHandle process, String... requiredArguments) {
     List<String> arguments = process.info().arguments().map(List::of).orElse(List.of());
-    return arguments.contains(MAIN) && arguments.containsAll(List.of(words));
+    return arguments.contains(MAIN_CLASS) && arguments.containsAll(List.of(requiredArguments));
   }
 
   /** Waits for the process to exit, and returns whether it did so within the timeout. */
-  public static boolean awaitEnd(ProcessHandle process, Duration timeout)
+  public static boolean awaitExit(ProcessHandle process, Duration timeout)
       throws InterruptedException {
-    return Poller.SYSTEM.until(() -> !runs(process), timeout, POLL_MILLIS);
+    return Poller.SYSTEM.until(() -> !isRunning(process), timeout, POLL_MILLIS);
   }
 }

@@ -40,14 +40,14 @@ public record JoiningNode(
   private static final int MAX_PORTS_TRIED = 1_000;
 
   public JoiningNode {
-    if (!zone.isEmpty() && !ClusterDocument.isName(zone)) {
+    if (!zone.isEmpty() && !ClusterDocument.isValidName(zone)) {
       throw CommandFailure.usage(
           "--zone: expected a name of letters, digits, dots and dashes, found " + zone + ".", "");
     }
   }
 
   /** Returns whether any option was given that applies only to a joining node. */
-  public boolean isDescribed() {
+  public boolean hasJoinOptions() {
     return !groups.isEmpty() || grpc.isPresent() || http.isPresent() || !zone.isEmpty();
   }
 
@@ -57,13 +57,14 @@ public record JoiningNode(
    *
    * @return the configuration including the node
    */
-  public ClusterConfig enter(DataDirectory directory, Overrides overrides)
+  public ClusterConfig addToClusterFile(DataDirectory directory, Overrides overrides)
       throws IOException, InterruptedException {
     return directory.update(
         overrides,
         stored -> {
           ClusterConfig config = stored.orElseThrow();
-          return config.with(joined(config, config.node(name).orElseGet(() -> created(config))));
+          return config.with(
+              applyTo(config, config.node(name).orElseGet(() -> createNode(config))));
         });
   }
 
@@ -71,16 +72,16 @@ public record JoiningNode(
    * Returns the configuration with the node and its groups added. Writes nothing, as is required
    * for a cluster file that the user maintains.
    */
-  public ClusterConfig joined(ClusterConfig config) {
-    return config.with(joined(config, config.node(name).orElseGet(() -> created(config))));
+  public ClusterConfig applyTo(ClusterConfig config) {
+    return config.with(applyTo(config, config.node(name).orElseGet(() -> createNode(config))));
   }
 
   /**
    * Returns the node's registration from an earlier run, as cached in the node's directory, or
    * empty if the node has never registered.
    */
-  public Optional<NodeSpec> registered(ClusterConfig config) {
-    return ClusterDocument.isName(name)
+  public Optional<NodeSpec> previousRegistration(ClusterConfig config) {
+    return ClusterDocument.isValidName(name)
         ? LayoutFile.read(config.directory().resolve(name)).stream()
             .flatMap(state -> state.nodes().values().stream())
             .filter(node -> node.getName().equals(name))
@@ -88,7 +89,7 @@ public record JoiningNode(
         : Optional.empty();
   }
 
-  private Node joined(ClusterConfig config, Node node) {
+  private Node applyTo(ClusterConfig config, Node node) {
     List<Integer> joins = new ArrayList<>(node.joins());
     for (String group : groups) {
       Group found = config.groupNamed(group);
@@ -100,11 +101,11 @@ public record JoiningNode(
       }
       joins.add(found.id());
     }
-    return node.joining(joins).in(zone.isEmpty() ? node.zone() : zone);
+    return node.withJoins(joins).withZone(zone.isEmpty() ? node.zone() : zone);
   }
 
-  private Node created(ClusterConfig config) {
-    int id = ClusterDocument.isName(name) ? ClusterDocument.idOf(name) : 0;
+  private Node createNode(ClusterConfig config) {
+    int id = ClusterDocument.isValidName(name) ? ClusterDocument.idOf(name) : 0;
     if (id < 1 || id > ClusterDocument.MAX_ID) {
       throw CommandFailure.usage(
           ("A node's name is letters, digits, dots and dashes and ends with its number, from 1 to"
@@ -112,29 +113,29 @@ public record JoiningNode(
               .formatted(ClusterDocument.MAX_ID, name),
           "As in n" + nextId(config) + ".");
     }
-    if (config.known(id).isPresent()) {
+    if (config.findNode(id).isPresent()) {
       throw CommandFailure.usage(
           config.nodeName(id) + " has the number " + id + " already.",
           "The next free one is n" + nextId(config) + ".");
     }
-    Set<Integer> taken = new HashSet<>();
-    Preflight.addresses(config).values().forEach(address -> taken.add(address.port()));
+    Set<Integer> usedPorts = new HashSet<>();
+    Preflight.addresses(config).values().forEach(address -> usedPorts.add(address.port()));
     Node first = config.nodes().getFirst();
     int offset = id - first.id();
-    Optional<NodeSpec> before = registered(config);
+    Optional<NodeSpec> registration = previousRegistration(config);
     HostPort grpcAddress =
-        grpc.or(() -> before.flatMap(node -> HostPort.parse(node.getAddress())))
-            .orElseGet(() -> takePort(requireLocal(first.grpc()), offset, taken));
-    taken.add(grpcAddress.port());
+        grpc.or(() -> registration.flatMap(node -> HostPort.parse(node.getAddress())))
+            .orElseGet(() -> reservePort(requireLocal(first.grpc()), offset, usedPorts));
+    usedPorts.add(grpcAddress.port());
     HostPort httpAddress =
         http.or(() ->
-                before
+                registration
                     .filter(node -> node.getAddress().equals(grpcAddress.toString()))
                     .flatMap(node -> HostPort.parse(node.getHttpAddress())))
             .orElseGet(() ->
                 grpcAddress.host().equals(first.http().advertise().host())
-                    ? takePort(first.http().advertise(), offset, taken)
-                    : besideGrpc(grpcAddress));
+                    ? reservePort(first.http().advertise(), offset, usedPorts)
+                    : defaultHttpAddress(grpcAddress));
     return new Node(
         id, name, endpoint(grpcAddress), endpoint(httpAddress), config.directory().resolve(name));
   }
@@ -152,7 +153,7 @@ public record JoiningNode(
     return first.advertise();
   }
 
-  private static HostPort besideGrpc(HostPort grpcAddress) {
+  private static HostPort defaultHttpAddress(HostPort grpcAddress) {
     int port = grpcAddress.port() + LocalLayout.HTTP_PORT - LocalLayout.GRPC_PORT;
     if (port > 65_535) {
       throw CommandFailure.usage(
@@ -171,12 +172,12 @@ public record JoiningNode(
   }
 
   /** Reserves the first free port at or after {@code base + offset}. */
-  private static HostPort takePort(HostPort base, int offset, Set<Integer> taken) {
+  private static HostPort reservePort(HostPort base, int offset, Set<Integer> usedPorts) {
     int first = base.port() + offset;
     for (int port = first; port > 0 && port <= 65_535 && port < first + MAX_PORTS_TRIED; port++) {
       HostPort candidate = new HostPort(base.host(), port);
-      if (!taken.contains(port) && Preflight.canBind(candidate)) {
-        taken.add(port);
+      if (!usedPorts.contains(port) && Preflight.canBind(candidate)) {
+        usedPorts.add(port);
         return candidate;
       }
     }

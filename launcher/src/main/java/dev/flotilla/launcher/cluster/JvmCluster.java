@@ -2,7 +2,7 @@ package dev.flotilla.launcher.cluster;
 
 import dev.flotilla.raft.FatalHandler;
 import dev.flotilla.server.config.ClusterConfig;
-import dev.flotilla.server.config.FileBalancers;
+import dev.flotilla.server.config.ConfiguredBalancers;
 import dev.flotilla.server.layout.CurrentLayout;
 import dev.flotilla.server.node.BalancerInstance;
 import dev.flotilla.server.node.NodeInstance;
@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
 public final class JvmCluster {
   private static final Logger LOG = LoggerFactory.getLogger(JvmCluster.class);
 
-  private static final long DISMISSED_STOP_MILLIS = 1_000;
+  private static final long REMOVED_NODE_STOP_MILLIS = 1_000;
 
   private final ClusterConfig config;
   private final NodeResources shared;
@@ -52,10 +52,13 @@ public final class JvmCluster {
    * @param operator the optional operator features of the balancer's dashboard
    */
   public static JvmCluster start(
-      ClusterConfig config, boolean chaos, BalancerInstance.Operator operator, FatalHandler fatal)
+      ClusterConfig config,
+      boolean chaos,
+      BalancerInstance.DashboardOptions operator,
+      FatalHandler fatalHandler)
       throws IOException {
-    List<ClusterConfig.Node> remaining = CurrentLayout.lastKnown(config).remainingOf(config);
-    NodeResources shared = NodeResources.create(config, remaining);
+    List<ClusterConfig.Node> activeNodes = CurrentLayout.lastKnown(config).remainingNodes(config);
+    NodeResources shared = NodeResources.create(config, activeNodes);
     Map<String, NodeInstance> nodes = new ConcurrentHashMap<>();
     List<Future<?>> starts = new ArrayList<>();
     Future<BalancerInstance> balancer;
@@ -67,11 +70,12 @@ public final class JvmCluster {
       balancer =
           starters.submit(() ->
               BalancerInstance.start(
-                  FileBalancers.ofLocalCluster(config), operator, shared.network()));
-      for (ClusterConfig.Node node : remaining) {
+                  ConfiguredBalancers.withDefaultName(config), operator, shared.network()));
+      for (ClusterConfig.Node node : activeNodes) {
         starts.add(
             starters.submit(() ->
-                nodes.put(node.name(), new NodeInstance(config, node, shared, chaos, fatal))));
+                nodes.put(
+                    node.name(), new NodeInstance(config, node, shared, chaos, fatalHandler))));
       }
     }
     try {
@@ -80,7 +84,7 @@ public final class JvmCluster {
       }
       return new JvmCluster(config, shared, nodes, result(balancer));
     } catch (IOException | RuntimeException | Error e) {
-      nodes.values().forEach(node -> end(node, 0));
+      nodes.values().forEach(node -> stopNode(node, 0));
       if (balancer.state() == Future.State.SUCCESS) {
         balancer.resultNow().close();
       }
@@ -106,12 +110,12 @@ public final class JvmCluster {
    * Stops one node that the cluster has removed or rejected, if there is such a node, and returns
    * the reason.
    */
-  Optional<String> stopDismissed() {
+  Optional<String> stopRemovedNode() {
     for (Map.Entry<String, NodeInstance> node : nodes.entrySet()) {
-      if (node.getValue().dismissed().isDone()) {
+      if (node.getValue().stopRequested().isDone()) {
         nodes.remove(node.getKey());
-        end(node.getValue(), DISMISSED_STOP_MILLIS);
-        return Optional.of(node.getValue().dismissed().join().message());
+        stopNode(node.getValue(), REMOVED_NODE_STOP_MILLIS);
+        return Optional.of(node.getValue().stopRequested().join().message());
       }
     }
     return Optional.empty();
@@ -127,22 +131,23 @@ public final class JvmCluster {
    *
    * @return whether everything stopped cleanly within the timeout
    */
-  public boolean stop(Duration budget) {
+  public boolean stop(Duration timeout) {
     balancer.close();
-    boolean orderly =
-        StopOrder.end(
+    boolean clean =
+        StopOrder.stopAll(
             config,
-            budget,
-            (name, share) -> !nodes.containsKey(name) || end(nodes.get(name), share.toMillis()));
-    if (orderly) {
+            timeout,
+            (name, nodeTimeout) ->
+                !nodes.containsKey(name) || stopNode(nodes.get(name), nodeTimeout.toMillis()));
+    if (clean) {
       // After an unclean stop, nodes may still be using the shared resources.
       shared.close();
       nodes.clear(); // Frees the nodes' large caches.
     }
-    return orderly;
+    return clean;
   }
 
-  private static boolean end(NodeInstance node, long timeoutMillis) {
+  private static boolean stopNode(NodeInstance node, long timeoutMillis) {
     try {
       node.shutdown(timeoutMillis);
       return true;

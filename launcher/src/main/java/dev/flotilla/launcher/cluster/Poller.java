@@ -28,20 +28,20 @@ public final class Poller {
    * Polls until the condition is true or the timeout expires, and returns whether the condition
    * became true.
    */
-  public boolean until(BooleanSupplier done, Duration atMost, long everyMillis)
+  public boolean until(BooleanSupplier condition, Duration timeout, long intervalMillis)
       throws InterruptedException {
-    return poll(done::getAsBoolean, Boolean::booleanValue, atMost, everyMillis);
+    return poll(condition::getAsBoolean, Boolean::booleanValue, timeout, intervalMillis);
   }
 
   /**
    * Polls until a value is accepted and returns that value, or returns the last value on timeout.
    */
-  public <T> T poll(Supplier<T> read, Predicate<T> accept, Duration atMost, long everyMillis)
+  public <T> T poll(Supplier<T> read, Predicate<T> accept, Duration timeout, long intervalMillis)
       throws InterruptedException {
     long startNanos = nanoTime();
     T value = read.get();
-    while (!accept.test(value) && nanoTime() - startNanos < atMost.toNanos()) {
-      sleeper.sleep(everyMillis);
+    while (!accept.test(value) && nanoTime() - startNanos < timeout.toNanos()) {
+      sleeper.sleep(intervalMillis);
       value = read.get();
     }
     return value;

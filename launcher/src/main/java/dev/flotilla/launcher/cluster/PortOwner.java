@@ -15,7 +15,7 @@ import java.util.stream.Stream;
  * root sees the processes of other users.
  */
 final class PortOwner {
-  private static final String LISTEN = "0A";
+  private static final String TCP_STATE_LISTEN = "0A";
 
   private PortOwner() {}
 
@@ -29,7 +29,8 @@ final class PortOwner {
     List<String> sockets =
         Stream.concat(lines("/proc/net/tcp"), lines("/proc/net/tcp6"))
             .map(line -> line.strip().split("\\s+"))
-            .filter(row -> row.length > 9 && row[1].endsWith(suffix) && row[3].equals(LISTEN))
+            .filter(
+                row -> row.length > 9 && row[1].endsWith(suffix) && row[3].equals(TCP_STATE_LISTEN))
             .map(row -> "socket:[" + row[9] + "]")
             .toList();
     return ProcessHandle.allProcesses()
@@ -50,10 +51,10 @@ final class PortOwner {
   private static Stream<String> openFiles(long pid) {
     return Stream.ofNullable(new File("/proc/" + pid + "/fd").listFiles())
         .flatMap(Stream::of)
-        .map(PortOwner::target);
+        .map(PortOwner::linkTarget);
   }
 
-  private static String target(File descriptor) {
+  private static String linkTarget(File descriptor) {
     try {
       return Files.readSymbolicLink(descriptor.toPath()).toString();
     } catch (IOException e) {

@@ -66,17 +66,18 @@ public final class Preflight {
   /**
    * Requires TLS or {@code --insecure} for every non-loopback address.
    *
-   * @param wanted the listen addresses, keyed by purpose
+   * @param listenAddresses the listen addresses, keyed by purpose
    * @throws CommandFailure if an address is unprotected; the message names the first such address
    */
-  public static void requireProtected(ClusterConfig config, Map<String, HostPort> wanted) {
+  public static void requireProtected(ClusterConfig config, Map<String, HostPort> listenAddresses) {
     if (config.security().tls() != null || config.security().insecure()) {
       return;
     }
-    wanted.forEach((use, address) -> {
+    listenAddresses.forEach((purpose, address) -> {
       if (!address.isLoopback()) {
         throw CommandFailure.badConfiguration(
-            "%s (%s) would serve everybody who reaches it, in plain text.".formatted(address, use),
+            "%s (%s) would serve everybody who reaches it, in plain text."
+                .formatted(address, purpose),
             "Make certificates with flotilla cert create --cluster FILE, which says how to use them."
                 + " In a network of trusted machines only: --insecure");
       }
@@ -90,15 +91,16 @@ public final class Preflight {
    * @throws CommandFailure if ports are in use; the message names each port and its process
    */
   public static void requireFreePorts(LocalLayout layout, Overrides overrides) {
-    Map<String, HostPort> wanted = addresses(layout.config("preflight", Path.of("/")));
-    wanted
+    Map<String, HostPort> listenAddresses = addresses(layout.config("preflight", Path.of("/")));
+    listenAddresses
         .keySet()
-        .removeIf(use -> {
-          String key = (use.startsWith("balancer ") ? "" : "nodes.") + use.replace(' ', '.');
-          return overrides.sets(key) || overrides.sets(key + ".listen");
+        .removeIf(purpose -> {
+          String key =
+              (purpose.startsWith("balancer ") ? "" : "nodes.") + purpose.replace(' ', '.');
+          return overrides.contains(key) || overrides.contains(key + ".listen");
         });
     requireFreePorts(
-        wanted,
+        listenAddresses,
         "Stop that program, or choose other ports with --base-port (now "
             + layout.basePort()
             + ").");
@@ -110,17 +112,17 @@ public final class Preflight {
   }
 
   /** Checks that the given addresses, keyed by purpose, are local and that their ports are free. */
-  public static void requireFreePorts(Map<String, HostPort> wanted, String advice) {
+  public static void requireFreePorts(Map<String, HostPort> listenAddresses, String advice) {
     List<String> conflicts = new ArrayList<>();
-    wanted.forEach((use, address) -> {
-      notLocal(use, address)
+    listenAddresses.forEach((purpose, address) -> {
+      checkLocal(purpose, address)
           .ifPresent(failure -> {
             throw failure;
           });
-      holder(address)
-          .ifPresent(holder ->
+      describePortOwner(address)
+          .ifPresent(owner ->
               conflicts.add(
-                  "  port %d (%s, %s) is %s".formatted(address.port(), use, address, holder)));
+                  "  port %d (%s, %s) is %s".formatted(address.port(), purpose, address, owner)));
     });
     if (!conflicts.isEmpty()) {
       throw CommandFailure.failed(
@@ -140,12 +142,12 @@ public final class Preflight {
    *     process
    */
   public static void awaitAddresses(
-      Map<String, HostPort> wanted, Poller poller, Consumer<String> warn)
+      Map<String, HostPort> listenAddresses, Poller poller, Consumer<String> warn)
       throws InterruptedException {
     Supplier<Optional<CommandFailure>> missing =
         () ->
-            wanted.entrySet().stream()
-                .flatMap(each -> notLocal(each.getKey(), each.getValue()).stream())
+            listenAddresses.entrySet().stream()
+                .flatMap(each -> checkLocal(each.getKey(), each.getValue()).stream())
                 .findFirst();
     Optional<CommandFailure> first = missing.get();
     if (first.isEmpty()) {
@@ -161,18 +163,18 @@ public final class Preflight {
     }
   }
 
-  private static Optional<CommandFailure> notLocal(String use, HostPort address) {
+  private static Optional<CommandFailure> checkLocal(String purpose, HostPort address) {
     if (new InetSocketAddress(address.host(), 0).isUnresolved()) {
       return Optional.of(
           CommandFailure.badConfiguration(
-              "%s: unknown host %s (%s).".formatted(address, address.host(), use),
+              "%s: unknown host %s (%s).".formatted(address, address.host(), purpose),
               "Look for a typing error, and for the name in /etc/hosts or DNS."));
     }
     return canBind(address.host(), 0)
         ? Optional.empty()
         : Optional.of(
             CommandFailure.badConfiguration(
-                "%s is not an address of this machine (%s).".formatted(address, use),
+                "%s is not an address of this machine (%s).".formatted(address, purpose),
                 "Use a local address, or set listen to 0.0.0.0 and advertise to this address."));
   }
 
@@ -180,7 +182,7 @@ public final class Preflight {
    * Describes the port's owner, as in {@code held by pid 7 (java)}, or returns empty if the port is
    * free.
    */
-  public static Optional<String> holder(HostPort address) {
+  public static Optional<String> describePortOwner(HostPort address) {
     return canBind(address)
         ? Optional.empty()
         : Optional.of(

@@ -54,8 +54,8 @@ public record ProcessFile(
     @Nullable Boolean starting) {
 
   public ProcessFile {
-    requireAll(cluster, version, configuration, groups, nodes, balancer, nodeArguments);
-    requireAll(nodes.toArray());
+    requireNonNulls(cluster, version, configuration, groups, nodes, balancer, nodeArguments);
+    requireNonNulls(nodes.toArray());
   }
 
   public static final String NAME = "cluster.json";
@@ -77,7 +77,7 @@ public record ProcessFile(
   public record NodeEntry(
       int id, String name, String group, long pid, String grpc, String http, String directory) {
     public NodeEntry {
-      requireAll(name, group, grpc, http, directory);
+      requireNonNulls(name, group, grpc, http, directory);
     }
   }
 
@@ -101,7 +101,7 @@ public record ProcessFile(
       @Nullable String redisProblem,
       @Nullable String redisStale) {
     public BalancerEntry {
-      requireAll(http);
+      requireNonNulls(http);
     }
   }
 
@@ -114,7 +114,7 @@ public record ProcessFile(
   }
 
   /** Rejects missing fields, as in a file from another program or version. */
-  private static void requireAll(@Nullable Object... values) {
+  private static void requireNonNulls(@Nullable Object... values) {
     if (Arrays.asList(values).contains(null)) {
       throw new IllegalArgumentException("a value is missing");
     }
@@ -183,7 +183,7 @@ public record ProcessFile(
    * Returns the launcher's configuration overrides, or an empty map if the launcher has exited,
    * because overrides apply to only one run.
    */
-  public Map<String, String> settingsInForce() {
+  public Map<String, String> activeOverrides() {
     return settings != null && ProcessHandle.of(launcherPid).isPresent() ? settings : Map.of();
   }
 
@@ -199,19 +199,20 @@ public record ProcessFile(
   /** Returns the files of the admin client certificate, or empty without TLS. */
   public Optional<CertificateFiles> adminFiles() {
     return Optional.ofNullable(certificates)
-        .map(folder -> ClusterConfig.Tls.in(Path.of(folder)).files(ProcessCredentials.ADMIN));
+        .map(directory ->
+            ClusterConfig.Tls.inDirectory(Path.of(directory)).files(ProcessCredentials.ADMIN));
   }
 
   /** Returns the file with the token of the user {@code root}, or empty if there is none. */
   public Optional<Path> rootToken() {
     return Optional.ofNullable(certificates)
-        .map(folder -> Path.of(folder).resolve(ROOT_TOKEN))
+        .map(directory -> Path.of(directory).resolve(ROOT_TOKEN))
         .filter(Files::exists);
   }
 
   public void write(Path dataDirectory) throws IOException {
     String text = Json.MAPPER.writerWithDefaultPrettyPrinter().writeValueAsString(this);
-    DataDirectory.replace(dataDirectory.resolve(NAME), text + "\n");
+    DataDirectory.replaceAtomically(dataDirectory.resolve(NAME), text + "\n");
   }
 
   /**
@@ -233,7 +234,7 @@ public record ProcessFile(
           file
               + " cannot be read: "
               + (e instanceof IOException io
-                  ? TextFile.why(io)
+                  ? TextFile.describeFailure(io)
                   : "it is not the JSON that Flotilla writes")
               + ".",
           "It describes a running cluster and is rewritten at each start; delete it if none"

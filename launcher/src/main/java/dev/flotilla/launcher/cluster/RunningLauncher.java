@@ -16,9 +16,9 @@ import java.util.Optional;
  * process ids are reused.
  */
 public record RunningLauncher(
-    Path directory, ProcessFile file, ProcessHandle process, Locks locks) {
+    Path directory, ProcessFile file, ProcessHandle process, LockProbe locks) {
   @FunctionalInterface
-  public interface Locks {
+  public interface LockProbe {
     /**
      * Returns the id of the process that holds the directory's lock, or empty if the lock is free.
      */
@@ -32,7 +32,7 @@ public record RunningLauncher(
    * @return the launcher, or empty if no process is using the directory
    * @throws CommandFailure if the lock's holder cannot be verified to be the launcher
    */
-  public static Optional<RunningLauncher> find(Path directory, Locks locks) throws IOException {
+  public static Optional<RunningLauncher> find(Path directory, LockProbe locks) throws IOException {
     Optional<String> holder = locks.holderOf(directory);
     if (holder.isEmpty()) {
       return Optional.empty();
@@ -81,7 +81,7 @@ public record RunningLauncher(
   static boolean isFlotilla(Optional<String[]> arguments) {
     return arguments.isEmpty()
         || arguments.get().length == 0
-        || Arrays.asList(arguments.get()).contains(FlotillaProcess.MAIN);
+        || Arrays.asList(arguments.get()).contains(FlotillaProcess.MAIN_CLASS);
   }
 
   public long pid() {
@@ -92,7 +92,7 @@ public record RunningLauncher(
    * Returns whether the process has exited. Also checks the lock, because a zombie counts as alive
    * but has released its lock.
    */
-  public boolean hasEnded() {
+  public boolean hasExited() {
     if (!process.isAlive()) {
       return true;
     }

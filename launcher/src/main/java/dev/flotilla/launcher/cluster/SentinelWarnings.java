@@ -3,7 +3,7 @@ package dev.flotilla.launcher.cluster;
 import dev.flotilla.control.balancers.BalancerSummary;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ClusterConfig.NamedBalancer;
-import dev.flotilla.server.config.FileBalancers;
+import dev.flotilla.server.config.ConfiguredBalancers;
 import dev.flotilla.server.config.HostPort;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,9 +27,9 @@ public final class SentinelWarnings {
       Pattern.compile("(?i)localhost|127(\\.\\d+){3}|[0:]+:0*1");
 
   /** Matches the address of a Kubernetes Service, which the Service's pods share intentionally. */
-  private static final Pattern SERVICE = Pattern.compile("[^.]+\\.[^.]+\\.svc[.:].*");
+  private static final Pattern KUBERNETES_SERVICE = Pattern.compile("[^.]+\\.[^.]+\\.svc[.:].*");
 
-  private record Advertised(String balancer, HostPort address) {}
+  private record AdvertisedAddress(String balancer, HostPort address) {}
 
   private SentinelWarnings() {}
 
@@ -38,31 +38,32 @@ public final class SentinelWarnings {
    * duplicate addresses.
    */
   static List<String> ofFile(ClusterConfig config, List<NamedBalancer> balancers) {
-    List<Advertised> advertised = new ArrayList<>();
+    List<AdvertisedAddress> advertised = new ArrayList<>();
     for (NamedBalancer each : balancers) {
       advertised.addAll(
-          advertised(
+          advertisedAddresses(
               each.name(),
-              FileBalancers.advertised(each.redis()),
-              FileBalancers.advertised(each.redisSentinel())));
+              ConfiguredBalancers.advertised(each.redis()),
+              ConfiguredBalancers.advertised(each.redisSentinel())));
     }
-    return loopback(
+    return loopbackWarnings(
         advertised,
         Stream.concat(
             config.nodes().stream().map(node -> node.grpc().advertise()),
-            FileBalancers.all(config).stream().map(each -> each.http().advertise())));
+            ConfiguredBalancers.all(config).stream().map(each -> each.http().advertise())));
   }
 
   /** Checks the running balancers, including those that no cluster file lists. */
   public static List<String> ofRunning(List<BalancerSummary> balancers) {
-    List<Advertised> advertised =
+    List<AdvertisedAddress> advertised =
         balancers.stream()
-            .filter(each -> each.runs() && !SERVICE.matcher(each.http()).matches())
-            .flatMap(each -> advertised(each.name(), each.redis(), each.redisSentinel()).stream())
+            .filter(each -> each.runs() && !KUBERNETES_SERVICE.matcher(each.http()).matches())
+            .flatMap(each ->
+                advertisedAddresses(each.name(), each.redis(), each.redisSentinel()).stream())
             .toList();
-    List<String> warnings = new ArrayList<>(shared(advertised));
+    List<String> warnings = new ArrayList<>(sharedAddressWarnings(advertised));
     warnings.addAll(
-        loopback(
+        loopbackWarnings(
             advertised, balancers.stream().flatMap(each -> HostPort.parse(each.http()).stream())));
     return warnings;
   }
@@ -71,18 +72,19 @@ public final class SentinelWarnings {
    * Returns the addresses that a balancer advertises through Sentinel, or none if the balancer has
    * no Sentinel port.
    */
-  private static List<Advertised> advertised(String balancer, String redis, String sentinel) {
+  private static List<AdvertisedAddress> advertisedAddresses(
+      String balancer, String redis, String sentinel) {
     return sentinel.isEmpty()
         ? List.of()
         : Stream.of(redis, sentinel)
             .flatMap(text -> HostPort.parse(text).stream())
-            .map(address -> new Advertised(balancer, address))
+            .map(address -> new AdvertisedAddress(balancer, address))
             .toList();
   }
 
-  private static List<String> shared(List<Advertised> advertised) {
+  private static List<String> sharedAddressWarnings(List<AdvertisedAddress> advertised) {
     Map<String, List<String>> owners = new TreeMap<>();
-    for (Advertised each : advertised) {
+    for (AdvertisedAddress each : advertised) {
       owners
           .computeIfAbsent(each.address().toString(), _ -> new ArrayList<>())
           .add(each.balancer());
@@ -95,7 +97,8 @@ public final class SentinelWarnings {
         .toList();
   }
 
-  private static List<String> loopback(List<Advertised> advertised, Stream<HostPort> members) {
+  private static List<String> loopbackWarnings(
+      List<AdvertisedAddress> advertised, Stream<HostPort> members) {
     boolean spansMachines =
         members.filter(address -> !isLoopback(address)).map(HostPort::host).distinct().count() > 1;
     String addresses =

@@ -3,7 +3,7 @@ package dev.flotilla.launcher.cluster;
 import dev.flotilla.control.planner.PlacementSettings;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.server.config.ClusterConfig;
-import dev.flotilla.server.config.FileBalancers;
+import dev.flotilla.server.config.ConfiguredBalancers;
 import dev.flotilla.server.config.Tuning;
 import dev.flotilla.server.layout.LayoutFile;
 import dev.flotilla.text.Sizes;
@@ -24,7 +24,7 @@ public final class SettingWarnings {
   /** Returns the warnings for the whole cluster file, for a command that bootstraps the cluster. */
   public static List<String> ofFile(ClusterConfig config) {
     List<String> warnings = new ArrayList<>(of(config, List.of()));
-    warnings.addAll(SentinelWarnings.ofFile(config, FileBalancers.all(config)));
+    warnings.addAll(SentinelWarnings.ofFile(config, ConfiguredBalancers.all(config)));
     return warnings;
   }
 
@@ -33,7 +33,7 @@ public final class SettingWarnings {
    * describes.
    */
   public static List<String> ofBalancer(ClusterConfig config) {
-    List<String> warnings = new ArrayList<>(security(config.security()));
+    List<String> warnings = new ArrayList<>(securityWarnings(config.security()));
     warnings.addAll(SentinelWarnings.ofFile(config, List.of(config.balancer().addresses())));
     return warnings;
   }
@@ -42,30 +42,30 @@ public final class SettingWarnings {
    * Returns the warnings for starting nodes, including those about file settings that the cluster's
    * recorded settings override.
    *
-   * @param local the nodes that the caller starts, whose directories hold a cached copy of the
+   * @param localNodes the nodes that the caller starts, whose directories hold a cached copy of the
    *     recorded settings
    */
-  public static List<String> of(ClusterConfig config, List<ClusterConfig.Node> local) {
+  public static List<String> of(ClusterConfig config, List<ClusterConfig.Node> localNodes) {
     Optional<ClusterState> recorded =
-        local.stream()
+        localNodes.stream()
             .flatMap(node -> LayoutFile.read(node.directory()).stream())
             .max(Comparator.comparingLong(ClusterState::revision))
             .filter(state -> state.placement().getHasFileSettings());
-    List<String> warnings = new ArrayList<>(security(config.security()));
-    PlacementSettings wanted = config.tuning().firstPlacement();
+    List<String> warnings = new ArrayList<>(securityWarnings(config.security()));
+    PlacementSettings configured = config.tuning().initialPlacement();
     if (recorded.isPresent()) {
       PlacementSettings current = PlacementSettings.of(recorded.get().placement());
-      warnings.addAll(placement(wanted, current));
-      warnings.addAll(limits(config.tuning().limits(), recorded.get()));
-      warnings.addAll(zones(local, current.sites()));
+      warnings.addAll(placementWarnings(configured, current));
+      warnings.addAll(limitWarnings(config.tuning().limits(), recorded.get()));
+      warnings.addAll(zoneWarnings(localNodes, current.sites()));
     } else {
       // Skip remote nodes without a zone, because they may get one from --zone.
       warnings.addAll(
-          zones(
+          zoneWarnings(
               config.nodes().stream()
-                  .filter(node -> !node.zone().isEmpty() || local.contains(node))
+                  .filter(node -> !node.zone().isEmpty() || localNodes.contains(node))
                   .toList(),
-              wanted.sites()));
+              configured.sites()));
     }
     return warnings;
   }
@@ -74,7 +74,7 @@ public final class SettingWarnings {
     return "warning: " + setting + " has no effect, because " + reason;
   }
 
-  private static List<String> security(ClusterConfig.Security security) {
+  private static List<String> securityWarnings(ClusterConfig.Security security) {
     List<String> warnings = new ArrayList<>();
     if (security.tls() != null && security.insecure()) {
       warnings.add(noEffect("insecure", "the cluster uses TLS"));
@@ -86,7 +86,7 @@ public final class SettingWarnings {
     return warnings;
   }
 
-  private static List<String> zones(List<ClusterConfig.Node> nodes, List<String> sites) {
+  private static List<String> zoneWarnings(List<ClusterConfig.Node> nodes, List<String> sites) {
     return nodes.stream()
         .filter(node -> !sites.isEmpty() && !sites.contains(node.zone()))
         .map(node ->
@@ -98,10 +98,11 @@ public final class SettingWarnings {
         .toList();
   }
 
-  private static List<String> placement(PlacementSettings wanted, PlacementSettings current) {
-    Map<String, String> inForce = current.all();
-    return wanted.over(current).all().entrySet().stream()
-        .filter(setting -> !setting.getValue().equals(inForce.get(setting.getKey())))
+  private static List<String> placementWarnings(
+      PlacementSettings configured, PlacementSettings current) {
+    Map<String, String> effective = current.all();
+    return configured.withFallback(current).all().entrySet().stream()
+        .filter(setting -> !setting.getValue().equals(effective.get(setting.getKey())))
         .map(setting ->
             noEffect(
                 "placement." + setting.getKey(),
@@ -110,14 +111,14 @@ public final class SettingWarnings {
         .toList();
   }
 
-  private static List<String> limits(Tuning.Limits wanted, ClusterState state) {
+  private static List<String> limitWarnings(Tuning.Limits configured, ClusterState state) {
     List<String> warnings = new ArrayList<>();
     int keyBytes = state.settings().getMaxKeyBytes();
-    if (keyBytes > 0 && wanted.keyBytes() > keyBytes) {
+    if (keyBytes > 0 && configured.keyBytes() > keyBytes) {
       warnings.add(
           noEffect("limits.key-bytes", "the cluster was founded with " + Sizes.format(keyBytes)));
     }
-    if (wanted.valueBytes() != null && wanted.maxValueBytes() > state.valueLimit()) {
+    if (configured.valueBytes() != null && configured.maxValueBytes() > state.valueLimit()) {
       warnings.add(
           noEffect(
               "limits.value-bytes",

@@ -46,7 +46,7 @@ public final class StartScript {
    *
    * @param command the script and its arguments
    */
-  public static ProcessBuilder process(List<String> command) {
+  public static ProcessBuilder processBuilder(List<String> command) {
     ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
     builder.environment().put("FLOTILLA_PREPARED", "1");
     builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
@@ -64,7 +64,7 @@ public final class StartScript {
   public static Process startDetached(List<String> command, Path output) throws IOException {
     // Delete instead of truncating: an earlier process may still be writing to the old file.
     Files.deleteIfExists(output);
-    return process(detached(command, StartScript::isOnPath))
+    return processBuilder(detachedCommand(command, StartScript::isOnPath))
         .redirectInput(new File("/dev/null"))
         .redirectOutput(ProcessBuilder.Redirect.appendTo(output.toFile()))
         .start();
@@ -74,7 +74,7 @@ public final class StartScript {
    * Builds the JVM's AOT cache in the background, to speed up later starts. Does nothing unless the
    * start script reported that the cache is missing.
    */
-  public static void makeStartCache() {
+  public static void buildAotCache() {
     String script = path();
     String cacheName = System.getProperty("flotilla.rehearse");
     if (script == null || cacheName == null) {
@@ -94,7 +94,7 @@ public final class StartScript {
     }
   }
 
-  static List<String> detached(List<String> command, Predicate<String> isInstalled) {
+  static List<String> detachedCommand(List<String> command, Predicate<String> isInstalled) {
     return Stream.concat(
             Stream.of("setsid", "nohup").filter(isInstalled).limit(1), command.stream())
         .toList();
@@ -104,6 +104,7 @@ public final class StartScript {
     String path = System.getenv("PATH");
     return path != null
         && Stream.of(path.split(File.pathSeparator))
-            .anyMatch(folder -> !folder.isEmpty() && Files.isExecutable(Path.of(folder, name)));
+            .anyMatch(
+                directory -> !directory.isEmpty() && Files.isExecutable(Path.of(directory, name)));
   }
 }

@@ -22,9 +22,9 @@ import java.util.concurrent.TimeUnit;
 final class StopOrder {
   private StopOrder() {}
 
-  interface Stop {
+  interface NodeStopper {
     /** Stops a node, and returns whether it stopped cleanly within the timeout. */
-    boolean end(String node, Duration budget) throws InterruptedException;
+    boolean stop(String node, Duration timeout) throws InterruptedException;
   }
 
   /**
@@ -32,18 +32,18 @@ final class StopOrder {
    * Every node is in exactly one sequence.
    */
   static List<List<String>> of(ClusterConfig config) {
-    Set<Integer> placed = new HashSet<>();
+    Set<Integer> assigned = new HashSet<>();
     List<List<String>> sequences = new ArrayList<>();
     for (ClusterConfig.Group group : config.groups()) {
       List<String> names =
           new ArrayList<>(
-              group.nodes().stream().filter(placed::add).map(config::nodeName).toList());
+              group.nodes().stream().filter(assigned::add).map(config::nodeName).toList());
       Collections.rotate(names, -sequences.size());
       sequences.add(names);
     }
     sequences.add(
         config.nodes().stream()
-            .filter(node -> placed.add(node.id()))
+            .filter(node -> assigned.add(node.id()))
             .map(ClusterConfig.Node::name)
             .toList());
     sequences.removeIf(List::isEmpty);
@@ -55,16 +55,18 @@ final class StopOrder {
    *
    * @return whether all nodes stopped cleanly
    */
-  static boolean end(ClusterConfig config, Duration budget, Stop stop) {
-    long deadline = System.nanoTime() + budget.toNanos();
+  static boolean stopAll(ClusterConfig config, Duration timeout, NodeStopper stopper) {
+    long deadline = System.nanoTime() + timeout.toNanos();
     // Use platform threads, because RocksDB's native calls would pin virtual threads.
     ExecutorService threads =
         Executors.newThreadPerTaskExecutor(Thread.ofPlatform().daemon().name("stop").factory());
     List<Future<Boolean>> sequences =
-        of(config).stream().map(names -> threads.submit(() -> end(names, deadline, stop))).toList();
+        of(config).stream()
+            .map(names -> threads.submit(() -> stopAll(names, deadline, stopper)))
+            .toList();
     threads.shutdown();
     try {
-      return threads.awaitTermination(left(deadline).toNanos(), TimeUnit.NANOSECONDS)
+      return threads.awaitTermination(remainingTime(deadline).toNanos(), TimeUnit.NANOSECONDS)
           && sequences.stream()
               .allMatch(each -> each.state() == Future.State.SUCCESS && each.resultNow());
     } catch (InterruptedException e) {
@@ -73,16 +75,17 @@ final class StopOrder {
     }
   }
 
-  private static boolean end(List<String> sequence, long deadline, Stop stop)
+  private static boolean stopAll(List<String> sequence, long deadline, NodeStopper stopper)
       throws InterruptedException {
-    boolean orderly = true;
+    boolean clean = true;
     for (int i = 0; i < sequence.size(); i++) {
-      orderly &= stop.end(sequence.get(i), left(deadline).dividedBy(sequence.size() - i));
+      clean &=
+          stopper.stop(sequence.get(i), remainingTime(deadline).dividedBy(sequence.size() - i));
     }
-    return orderly;
+    return clean;
   }
 
-  private static Duration left(long deadline) {
+  private static Duration remainingTime(long deadline) {
     return Duration.ofNanos(Math.max(1_000_000, deadline - System.nanoTime()));
   }
 }

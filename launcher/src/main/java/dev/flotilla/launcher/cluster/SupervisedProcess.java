@@ -21,7 +21,8 @@ record SupervisedProcess(ProcessHandle handle, @Nullable Process child) {
    */
   static SupervisedProcess start(List<String> command, ProcessBuilder.Redirect output)
       throws IOException {
-    ProcessBuilder builder = StartScript.process(new ArrayList<>(command)).redirectOutput(output);
+    ProcessBuilder builder =
+        StartScript.processBuilder(new ArrayList<>(command)).redirectOutput(output);
     builder.command().add("--supervised");
     builder.environment().put("FLOTILLA_SUPERVISED", "1");
     Process child = builder.start();
@@ -29,7 +30,7 @@ record SupervisedProcess(ProcessHandle handle, @Nullable Process child) {
   }
 
   boolean isRunning() {
-    return child == null ? FlotillaProcess.runs(handle) : child.isAlive();
+    return child == null ? FlotillaProcess.isRunning(handle) : child.isAlive();
   }
 
   /** Sends SIGTERM. Returns whether the process stopped cleanly in time. */
@@ -38,10 +39,10 @@ record SupervisedProcess(ProcessHandle handle, @Nullable Process child) {
       return true;
     }
     handle.destroy();
-    return awaitEnd(timeout) && (child == null || child.exitValue() == 0);
+    return awaitExit(timeout) && (child == null || child.exitValue() == 0);
   }
 
-  boolean awaitEnd(Duration timeout) throws InterruptedException {
-    return child == null ? FlotillaProcess.awaitEnd(handle, timeout) : child.waitFor(timeout);
+  boolean awaitExit(Duration timeout) throws InterruptedException {
+    return child == null ? FlotillaProcess.awaitExit(handle, timeout) : child.waitFor(timeout);
   }
 }

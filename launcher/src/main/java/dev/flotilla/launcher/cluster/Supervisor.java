@@ -32,17 +32,17 @@ import org.slf4j.LoggerFactory;
  */
 public final class Supervisor implements AutoCloseable {
   /** The stop reason that is reported when all supervised processes have exited. */
-  public static final String ALL_ENDED = "every process ended";
+  public static final String ALL_EXITED = "every process ended";
 
   /** The balancer's name, in the same namespace as node names. */
   public static final String BALANCER = "balancer";
 
   private static final Logger LOG = LoggerFactory.getLogger(Supervisor.class);
-  private static final Duration POLL_EVERY = Duration.ofMillis(100);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
   /** The shutdown timeout, chosen so that the JVM exits within five seconds of Ctrl-C. */
-  private static final Duration STOP_BUDGET =
-      Rehearsal.isWanted() ? Rehearsal.STOP_BUDGET : Duration.ofSeconds(4);
+  private static final Duration STOP_TIMEOUT =
+      AotTrainingRun.isRequested() ? AotTrainingRun.STOP_TIMEOUT : Duration.ofSeconds(4);
 
   private static final Duration KILL_TIMEOUT = Duration.ofSeconds(1);
 
@@ -50,25 +50,25 @@ public final class Supervisor implements AutoCloseable {
   private final Map<String, String> settings;
   private final Terminal terminal;
   private final StopSignals signals;
-  private final ProcessFile.PortProblems problems;
-  private final Inbox inbox;
+  private final ProcessFile.PortProblems portProblems;
+  private final SupervisorInbox inbox;
   private final long startedMillis = System.currentTimeMillis();
   private final Map<String, SupervisedProcess> processes = new ConcurrentHashMap<>();
-  private final ScheduledExecutorService watch =
+  private final ScheduledExecutorService scheduler =
       Executors.newSingleThreadScheduledExecutor(
           Thread.ofPlatform().daemon().name("supervisor").factory());
 
-  private final PeriodicTask polls = Tasks.PROCESS.named("supervisor");
-  private final PeriodicTask requests = Tasks.PROCESS.named("supervisor-inbox");
-  private final PeriodicTask fileWrites = Tasks.PROCESS.named("supervisor-file");
-  private final PeriodicTask relay = Tasks.PROCESS.named("supervisor-relay");
+  private final PeriodicTask pollTask = Tasks.PROCESS.named("supervisor");
+  private final PeriodicTask inboxTask = Tasks.PROCESS.named("supervisor-inbox");
+  private final PeriodicTask fileWriteTask = Tasks.PROCESS.named("supervisor-file");
+  private final PeriodicTask failureRelayTask = Tasks.PROCESS.named("supervisor-relay");
 
   /** The cluster configuration, including the nodes that have joined since startup. */
   private ClusterConfig config;
 
-  private @Nullable JvmCluster inThisJvm;
-  private @Nullable Commands commands;
-  private boolean childEnded;
+  private @Nullable JvmCluster jvmCluster;
+  private @Nullable ChildCommands commands;
+  private boolean childExited;
   private boolean fileIsOutdated;
   private boolean stopped;
   private boolean starting = true;
@@ -80,7 +80,8 @@ public final class Supervisor implements AutoCloseable {
    * @param arguments the arguments of every child, such as {@code --set x=y}
    * @param balancerArguments additional arguments for the balancer, which take precedence
    */
-  public record Commands(String script, List<String> arguments, List<String> balancerArguments) {
+  public record ChildCommands(
+      String script, List<String> arguments, List<String> balancerArguments) {
     List<String> of(String name, DataDirectory directory) {
       boolean isNode = !name.equals(BALANCER);
       List<String> command = new ArrayList<>(List.of(script, isNode ? "node" : BALANCER));
@@ -103,45 +104,47 @@ public final class Supervisor implements AutoCloseable {
       Map<String, String> settings,
       Terminal terminal,
       StopSignals signals,
-      ProcessFile.PortProblems problems) {
+      ProcessFile.PortProblems portProblems) {
     this.directory = directory;
     this.config = config;
     this.settings = settings;
     this.terminal = terminal;
     this.signals = signals;
-    this.problems = problems;
-    this.inbox = new Inbox(directory.path(), ProcessHandle.current().pid());
+    this.portProblems = portProblems;
+    this.inbox = new SupervisorInbox(directory.path(), ProcessHandle.current().pid());
   }
 
   /** Supervises a cluster that runs in this JVM. */
   public synchronized void start(JvmCluster cluster) throws IOException {
-    inThisJvm = cluster;
+    jvmCluster = cluster;
     startWatching();
   }
 
   /** Starts every node and the balancer as a child process. */
-  public synchronized void start(Commands children) throws IOException {
+  public synchronized void start(ChildCommands children) throws IOException {
     commands = children;
     ProcessFile.delete(directory.path()); // A child must not read the settings of an earlier run.
     PrivateDirectory.create(config.logDirectory());
-    for (ClusterConfig.Node node : CurrentLayout.lastKnown(config).remainingOf(config)) {
+    for (ClusterConfig.Node node : CurrentLayout.lastKnown(config).remainingNodes(config)) {
       spawn(children, node.name(), Redirect.to(logFile(node.name() + ".out")));
     }
     spawn(children, BALANCER, Redirect.to(logFile(BALANCER + ".out")));
-    ClusterConfig first = config;
-    relay.repeat(FailureRelay.EVERY, () -> FailureRelay.send(first, Tasks.PROCESS.failing()));
+    ClusterConfig initialConfig = config;
+    failureRelayTask.repeat(
+        FailureRelay.REPORT_INTERVAL,
+        () -> FailureRelay.send(initialConfig, Tasks.PROCESS.failing()));
     startWatching();
   }
 
   private void startWatching() throws IOException {
-    file().write(directory.path());
-    polls.repeat(watch, Duration.ZERO, POLL_EVERY, this::poll);
+    processFile().write(directory.path());
+    pollTask.repeat(scheduler, Duration.ZERO, POLL_INTERVAL, this::poll);
   }
 
-  private void spawn(Commands children, String name, Redirect output) throws IOException {
+  private void spawn(ChildCommands children, String name, Redirect output) throws IOException {
     SupervisedProcess process = SupervisedProcess.start(children.of(name, directory), output);
     processes.put(name, process);
-    process.handle().onExit().thenRunAsync(() -> polls.run(this::poll), watch);
+    process.handle().onExit().thenRunAsync(() -> pollTask.run(this::poll), scheduler);
   }
 
   private File logFile(String name) {
@@ -153,71 +156,72 @@ public final class Supervisor implements AutoCloseable {
       return;
     }
     Map<String, SupervisedProcess> before = Map.copyOf(processes);
-    before.forEach(this::removeIfEnded);
-    requests.run(this::serveRequests);
-    Optional<String> dismissal = inThisJvm == null ? Optional.empty() : inThisJvm.stopDismissed();
-    dismissal.ifPresent(terminal::line);
-    if (processes.equals(before) && dismissal.isEmpty() && !fileIsOutdated) {
+    before.forEach(this::removeIfExited);
+    inboxTask.run(this::handleRequests);
+    Optional<String> removalReason =
+        jvmCluster == null ? Optional.empty() : jvmCluster.stopRemovedNode();
+    removalReason.ifPresent(terminal::line);
+    if (processes.equals(before) && removalReason.isEmpty() && !fileIsOutdated) {
       return;
     }
-    fileIsOutdated = !fileWrites.run(this::writeFile);
-    if (inThisJvm == null && processes.isEmpty()) {
-      signals.stop(ALL_ENDED);
+    fileIsOutdated = !fileWriteTask.run(this::writeFile);
+    if (jvmCluster == null && processes.isEmpty()) {
+      signals.stop(ALL_EXITED);
     }
   }
 
   private void writeFile() throws IOException {
     try {
-      file().write(directory.path());
+      processFile().write(directory.path());
     } catch (IOException e) {
       if (!fileIsOutdated) {
-        terminal.problem("warning: cluster.json could not be written: " + e.getMessage());
+        terminal.printErr("warning: cluster.json could not be written: " + e.getMessage());
       }
       throw e;
     }
   }
 
-  private void removeIfEnded(String name, SupervisedProcess process) {
+  private void removeIfExited(String name, SupervisedProcess process) {
     if (process.isRunning()) {
       return;
     }
     processes.remove(name);
     long pid = process.handle().pid();
-    String who = name + " (pid " + pid + ") ";
+    String label = name + " (pid " + pid + ") ";
     Process child = process.child();
     if (isNode(name) && CurrentLayout.lastKnown(config).config().node(name).isEmpty()) {
       LOG.info("event=node-removed name={} pid={}", name, pid);
-      terminal.line(who + "was removed from the cluster and has stopped.");
+      terminal.line(label + "was removed from the cluster and has stopped.");
       return;
     }
     if (child == null || commands == null) {
       LOG.warn("event=process-ended name={} pid={}", name, pid);
       String advice = isNode(name) ? ". Start it again with: flotilla node " + name : "";
-      terminal.problem(terminal.red(who + "ended") + advice);
+      terminal.printErr(terminal.red(label + "ended") + advice);
       return;
     }
-    childEnded = true;
+    childExited = true;
     LOG.warn("event=child-ended name={} pid={} exit={}", name, pid, child.exitValue());
-    terminal.problem(
+    terminal.printErr(
         "%s. Its log: %s%n  start it again with: %s"
             .formatted(
-                terminal.red(who + ExitCode.describe(child.exitValue())),
+                terminal.red(label + ExitCode.describe(child.exitValue())),
                 logFile(name + ".log"),
                 String.join(" ", commands.of(name, directory))));
   }
 
-  private void serveRequests() throws IOException {
-    for (Inbox.Request request : inbox.requests()) {
+  private void handleRequests() throws IOException {
+    for (SupervisorInbox.Request request : inbox.requests()) {
       // Leave the request queued until the exit of the previous process with that name has been
       // reported.
       if (!processes.containsKey(request.name())) {
         inbox.remove(request);
-        serve(request.name(), request.pid());
+        handleRequest(request.name(), request.pid());
       }
     }
   }
 
-  private void serve(String name, long pid) throws IOException {
+  private void handleRequest(String name, long pid) throws IOException {
     if (pid > 0) {
       FlotillaProcess.find(pid)
           .ifPresent(found -> processes.put(name, new SupervisedProcess(found, null)));
@@ -230,7 +234,10 @@ public final class Supervisor implements AutoCloseable {
     }
     if (!isNode(name)) {
       // A joining node has added itself to the cluster file.
-      directory.stored().flatMap(all -> all.node(name)).ifPresent(n -> config = config.with(n));
+      directory
+          .storedConfig()
+          .flatMap(all -> all.node(name))
+          .ifPresent(n -> config = config.with(n));
     }
   }
 
@@ -244,28 +251,28 @@ public final class Supervisor implements AutoCloseable {
     if (process != null) {
       return process.handle().pid();
     }
-    return inThisJvm != null && inThisJvm.hosts(name) ? ProcessHandle.current().pid() : 0;
+    return jvmCluster != null && jvmCluster.hosts(name) ? ProcessHandle.current().pid() : 0;
   }
 
   /**
    * Returns whether a child's exit has been reported, in which case a starting cluster cannot
    * become ready.
    */
-  public synchronized boolean hasChildEnded() {
-    return childEnded;
+  public synchronized boolean hasChildExited() {
+    return childExited;
   }
 
   /** Returns the current contents of {@code cluster.json}. */
-  public synchronized ProcessFile file() {
+  public synchronized ProcessFile processFile() {
     List<String> childArguments = commands == null ? null : commands.arguments();
     CurrentLayout current = CurrentLayout.lastKnown(config);
     return ProcessFile.of(
-        config.with(current.config().groups(), current.remainingOf(config)),
+        config.with(current.config().groups(), current.remainingNodes(config)),
         directory.configFile(),
         startedMillis,
         this::pidOf,
         childArguments,
-        problems,
+        portProblems,
         settings,
         starting);
   }
@@ -276,7 +283,7 @@ public final class Supervisor implements AutoCloseable {
    */
   public synchronized void markReady() {
     starting = false;
-    fileIsOutdated = !fileWrites.run(this::writeFile);
+    fileIsOutdated = !fileWriteTask.run(this::writeFile);
   }
 
   /**
@@ -287,35 +294,36 @@ public final class Supervisor implements AutoCloseable {
    */
   public synchronized boolean stop() {
     stopped = true;
-    watch.shutdown();
-    requests.run(this::serveRequests);
-    List.of(polls, requests, fileWrites, relay).forEach(PeriodicTask::close);
+    scheduler.shutdown();
+    inboxTask.run(this::handleRequests);
+    List.of(pollTask, inboxTask, fileWriteTask, failureRelayTask).forEach(PeriodicTask::close);
     long startNanos = System.nanoTime();
     // Nodes in other processes stop first, so that the nodes in this JVM can take over their
     // leaderships.
-    boolean orderly = stopProcesses(inThisJvm == null ? STOP_BUDGET : STOP_BUDGET.dividedBy(2));
-    if (inThisJvm != null) {
+    boolean clean = stopProcesses(jvmCluster == null ? STOP_TIMEOUT : STOP_TIMEOUT.dividedBy(2));
+    if (jvmCluster != null) {
       // Hanging processes must not use up the time that the nodes in this JVM need to flush.
-      long spentNanos = Math.min(System.nanoTime() - startNanos, STOP_BUDGET.toNanos() / 2);
-      orderly &= inThisJvm.stop(STOP_BUDGET.minusNanos(spentNanos));
+      long spentNanos = Math.min(System.nanoTime() - startNanos, STOP_TIMEOUT.toNanos() / 2);
+      clean &= jvmCluster.stop(STOP_TIMEOUT.minusNanos(spentNanos));
     }
-    return orderly;
+    return clean;
   }
 
-  private boolean stopProcesses(Duration budget) {
-    StopOrder.Stop stop =
-        (name, share) -> !processes.containsKey(name) || processes.get(name).stop(share);
+  private boolean stopProcesses(Duration timeout) {
+    StopOrder.NodeStopper stopper =
+        (name, nodeTimeout) ->
+            !processes.containsKey(name) || processes.get(name).stop(nodeTimeout);
     try {
-      boolean orderly = true;
+      boolean clean = true;
       for (String name : processes.keySet()) {
-        orderly &= isNode(name) || stop.end(name, budget);
+        clean &= isNode(name) || stopper.stop(name, timeout);
       }
-      orderly &= StopOrder.end(config, budget, stop);
+      clean &= StopOrder.stopAll(config, timeout, stopper);
       processes.values().forEach(process -> process.handle().destroyForcibly());
       for (SupervisedProcess process : processes.values()) {
-        process.awaitEnd(KILL_TIMEOUT);
+        process.awaitExit(KILL_TIMEOUT);
       }
-      return orderly;
+      return clean;
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return false;
@@ -329,6 +337,6 @@ public final class Supervisor implements AutoCloseable {
       stop();
     }
     ProcessFile.delete(directory.path());
-    FileTree.delete(directory.path().resolve(Inbox.NAME));
+    FileTree.delete(directory.path().resolve(SupervisorInbox.DIRECTORY_NAME));
   }
 }

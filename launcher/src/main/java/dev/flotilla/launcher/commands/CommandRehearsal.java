@@ -25,10 +25,10 @@ final class CommandRehearsal {
 
   public static void main(String[] arguments) {
     Terminal terminal = Terminal.system(System.getenv());
-    int worst = 0;
+    int maxExitCode = 0;
     for (String command : COMMANDS) {
-      worst = Math.max(worst, CommandTree.execute(terminal, command.split(" ")));
+      maxExitCode = Math.max(maxExitCode, CommandTree.execute(terminal, command.split(" ")));
     }
-    System.exit(worst);
+    System.exit(maxExitCode);
   }
 }

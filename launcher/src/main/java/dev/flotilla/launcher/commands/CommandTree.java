@@ -35,7 +35,7 @@ import dev.flotilla.launcher.local.NodeCommand;
 import dev.flotilla.launcher.local.StartCommand;
 import dev.flotilla.launcher.local.StopCommand;
 import dev.flotilla.launcher.local.UpCommand;
-import dev.flotilla.launcher.options.FlagValues;
+import dev.flotilla.launcher.options.OptionConverters;
 import dev.flotilla.launcher.options.OutputOption;
 import dev.flotilla.launcher.recover.RecoverCommand;
 import dev.flotilla.launcher.restart.RestartCommand;
@@ -99,9 +99,9 @@ public final class CommandTree {
    */
   public static int execute(Terminal terminal, String... arguments) {
     try {
-      return only(terminal, arguments.length == 0 ? "" : arguments[0]).execute(arguments);
+      return forCommand(terminal, arguments.length == 0 ? "" : arguments[0]).execute(arguments);
     } finally {
-      terminal.whenInterrupted("");
+      terminal.setInterruptNotice("");
     }
   }
 
@@ -109,76 +109,78 @@ public final class CommandTree {
    * Builds a command line with only the named subcommand, because building all subcommands takes
    * longer than running most of them. Builds all subcommands if the name is unknown.
    */
-  public static CommandLine only(Terminal terminal, String name) {
+  public static CommandLine forCommand(Terminal terminal, String name) {
     // The completion script lists all commands, so it needs the full tree.
-    boolean isNamed = NAMES.contains(name) && !name.equals("completion");
-    return of(terminal, isNamed ? List.of(name) : NAMES);
+    boolean buildsOne = NAMES.contains(name) && !name.equals("completion");
+    return of(terminal, buildsOne ? List.of(name) : NAMES);
   }
 
   private static CommandLine of(Terminal terminal, List<String> names) {
-    CommandLine root = withHelp(annotated(new RootCommand(terminal)));
+    CommandLine root = withHelp(fromAnnotations(new RootCommand(terminal)));
     root.getCommandSpec()
         .addOption(flag("-V", "--version", "Shows the version.").versionHelp(true).build())
         .version("flotilla %s (Java %d)".formatted(Version.text(), Runtime.version().feature()));
     for (String name : names) {
       root.addSubcommand(name, command(name, terminal));
     }
-    FlagValues.register(root);
+    OptionConverters.register(root);
     root.setColorScheme(CommandLine.Help.defaultColorScheme(Ansi.OFF));
     root.setOut(new PrintWriter(terminal.out(), true, StandardCharsets.UTF_8));
     root.setUsageHelpWidth(USAGE_WIDTH);
     root.setExpandAtFiles(false); // A value may begin with @.
     root.setCaseInsensitiveEnumValuesAllowed(true);
     root.setExecutionExceptionHandler(
-        (exception, commandLine, parsed) -> report(terminal, exception, parsed));
+        (exception, commandLine, parsed) -> reportFailure(terminal, exception, parsed));
     return root;
   }
 
   private static CommandLine command(String name, Terminal terminal) {
     return switch (name) {
-      case "up" -> withHelp(annotated(new UpCommand(terminal)));
-      case "start" -> withHelp(annotated(new StartCommand(terminal)));
-      case "stop" -> withHelp(annotated(new StopCommand(terminal)));
-      case "setup" -> withHelp(annotated(new SetupCommand(terminal, CommandTree::only)));
-      case "restart" -> withHelp(annotated(new RestartCommand(terminal)));
-      case "logs" -> withHelp(annotated(new LogsCommand(terminal)));
-      case "node" -> withHelp(annotated(new NodeCommand(terminal)));
-      case "init" -> withHelp(annotated(new InitCommand(terminal)));
-      case "balancer" -> withHelp(annotated(new BalancerCommand(terminal)));
-      case "scan" -> withHelp(annotated(new ScanCommand(terminal)));
-      case "du" -> withHelp(annotated(new DuCommand(terminal)));
-      case "batch" -> withHelp(annotated(new BatchCommand(terminal)));
-      case "txn" -> withHelp(annotated(new TxnCommand(terminal)));
-      case "shell" -> withHelp(annotated(new ShellCommand(terminal, CommandTree::only)));
-      case "lock" -> withHelp(annotated(new LockCommand(terminal)));
-      case "elect" -> withHelp(annotated(new ElectCommand(terminal)));
-      case "watch" -> withHelp(annotated(new WatchCommand(terminal)));
-      case "export" -> withHelp(annotated(new ExportCommand(terminal)));
-      case "import" -> withHelp(annotated(new ImportCommand(terminal)));
-      case "recover" -> withHelp(annotated(new RecoverCommand(terminal)));
-      case "restore" -> withHelp(annotated(new RestoreCommand(terminal)));
-      case "undelete" -> withHelp(annotated(new UndeleteCommand(terminal)));
-      case "step-down" -> withHelp(annotated(new StepDownCommand(terminal)));
-      case "upgrade" -> withHelp(annotated(new UpgradeCommand(terminal)));
-      case "demo" -> withHelp(annotated(new DemoCommand(terminal)));
-      case "completion" -> withHelp(annotated(new CompletionCommand(terminal)));
-      case "groups" -> withHelp(annotated(new GroupsCommand(terminal)));
-      case "balancers" -> withHelp(annotated(new BalancersCommand(terminal)));
-      case "nodes" -> withHelp(annotated(new NodesCommand(terminal)));
-      case "top" -> withHelp(annotated(new TopCommand(terminal)));
-      case "slow" -> withHelp(annotated(new SlowCommand(terminal)));
-      case "placement" -> withHelp(annotated(new PlacementCommand(terminal)));
-      case "quota" -> withHelp(annotated(new QuotasCommand(terminal)));
-      case "limits" -> withHelp(annotated(new LimitsCommand(terminal)));
-      case "members" -> withHelp(annotated(new MembersCommand(terminal)));
-      case "access" -> withHelp(annotated(new AccessCommand(terminal)));
-      case "cert" -> withHelp(annotated(new CertCommand(terminal)));
+      case "up" -> withHelp(fromAnnotations(new UpCommand(terminal)));
+      case "start" -> withHelp(fromAnnotations(new StartCommand(terminal)));
+      case "stop" -> withHelp(fromAnnotations(new StopCommand(terminal)));
+      case "setup" ->
+          withHelp(fromAnnotations(new SetupCommand(terminal, CommandTree::forCommand)));
+      case "restart" -> withHelp(fromAnnotations(new RestartCommand(terminal)));
+      case "logs" -> withHelp(fromAnnotations(new LogsCommand(terminal)));
+      case "node" -> withHelp(fromAnnotations(new NodeCommand(terminal)));
+      case "init" -> withHelp(fromAnnotations(new InitCommand(terminal)));
+      case "balancer" -> withHelp(fromAnnotations(new BalancerCommand(terminal)));
+      case "scan" -> withHelp(fromAnnotations(new ScanCommand(terminal)));
+      case "du" -> withHelp(fromAnnotations(new DuCommand(terminal)));
+      case "batch" -> withHelp(fromAnnotations(new BatchCommand(terminal)));
+      case "txn" -> withHelp(fromAnnotations(new TxnCommand(terminal)));
+      case "shell" ->
+          withHelp(fromAnnotations(new ShellCommand(terminal, CommandTree::forCommand)));
+      case "lock" -> withHelp(fromAnnotations(new LockCommand(terminal)));
+      case "elect" -> withHelp(fromAnnotations(new ElectCommand(terminal)));
+      case "watch" -> withHelp(fromAnnotations(new WatchCommand(terminal)));
+      case "export" -> withHelp(fromAnnotations(new ExportCommand(terminal)));
+      case "import" -> withHelp(fromAnnotations(new ImportCommand(terminal)));
+      case "recover" -> withHelp(fromAnnotations(new RecoverCommand(terminal)));
+      case "restore" -> withHelp(fromAnnotations(new RestoreCommand(terminal)));
+      case "undelete" -> withHelp(fromAnnotations(new UndeleteCommand(terminal)));
+      case "step-down" -> withHelp(fromAnnotations(new StepDownCommand(terminal)));
+      case "upgrade" -> withHelp(fromAnnotations(new UpgradeCommand(terminal)));
+      case "demo" -> withHelp(fromAnnotations(new DemoCommand(terminal)));
+      case "completion" -> withHelp(fromAnnotations(new CompletionCommand(terminal)));
+      case "groups" -> withHelp(fromAnnotations(new GroupsCommand(terminal)));
+      case "balancers" -> withHelp(fromAnnotations(new BalancersCommand(terminal)));
+      case "nodes" -> withHelp(fromAnnotations(new NodesCommand(terminal)));
+      case "top" -> withHelp(fromAnnotations(new TopCommand(terminal)));
+      case "slow" -> withHelp(fromAnnotations(new SlowCommand(terminal)));
+      case "placement" -> withHelp(fromAnnotations(new PlacementCommand(terminal)));
+      case "quota" -> withHelp(fromAnnotations(new QuotasCommand(terminal)));
+      case "limits" -> withHelp(fromAnnotations(new LimitsCommand(terminal)));
+      case "members" -> withHelp(fromAnnotations(new MembersCommand(terminal)));
+      case "access" -> withHelp(fromAnnotations(new AccessCommand(terminal)));
+      case "cert" -> withHelp(fromAnnotations(new CertCommand(terminal)));
       case "backup" -> withHelp(BackupCommand.commandLine(terminal, FACTORY));
       case "chaos" -> withHelp(ChaosCommand.commandLine(terminal));
-      case "get", "set", "delete", "cas", "incr" -> withHelp(method(KeyCommands.class, name));
-      case "ttl", "expire" -> withHelp(method(ExpiryCommands.class, name));
-      case "status", "health", "verify" -> withHelp(method(ClusterCommands.class, name));
-      case "watch-cluster" -> withHelp(method(ClusterCommands.class, "watch"));
+      case "get", "set", "delete", "cas", "incr" -> withHelp(fromMethod(KeyCommands.class, name));
+      case "ttl", "expire" -> withHelp(fromMethod(ExpiryCommands.class, name));
+      case "status", "health", "verify" -> withHelp(fromMethod(ClusterCommands.class, name));
+      case "watch-cluster" -> withHelp(fromMethod(ClusterCommands.class, "watch"));
       case "bench" -> checkoutProgram(name, "Measures a running cluster.");
       case "simulate" ->
           checkoutProgram(name, "Tests whole clusters on simulated time, disks and network.");
@@ -186,12 +188,12 @@ public final class CommandTree {
     };
   }
 
-  private static CommandLine annotated(Object command) {
+  private static CommandLine fromAnnotations(Object command) {
     return new CommandLine(command, FACTORY);
   }
 
-  private static CommandLine method(Class<?> commands, String name) {
-    return annotated(CommandLine.getCommandMethods(commands, name).getFirst());
+  private static CommandLine fromMethod(Class<?> commands, String name) {
+    return fromAnnotations(CommandLine.getCommandMethods(commands, name).getFirst());
   }
 
   /**
@@ -251,11 +253,11 @@ public final class CommandTree {
     return new CommandLine(spec);
   }
 
-  private static int report(Terminal terminal, Exception exception, ParseResult parsed) {
+  private static int reportFailure(Terminal terminal, Exception exception, ParseResult parsed) {
     // An interrupted socket read looks like a broken connection, so check the interrupt flag too.
     if (exception instanceof InterruptedException
         || (Thread.currentThread().isInterrupted() && !terminal.interruptNotice().isEmpty())) {
-      terminal.problem(("Interrupted. " + terminal.interruptNotice()).strip());
+      terminal.printErr(("Interrupted. " + terminal.interruptNotice()).strip());
       return ExitCode.INTERRUPTED;
     }
     CommandFailure failure =
@@ -279,7 +281,7 @@ public final class CommandTree {
                   "");
         };
     if (wantsJson(parsed)) {
-      terminal.problem(
+      terminal.printErr(
           Json.text(
               Json.object(
                   "error", failure.text(),
@@ -287,9 +289,9 @@ public final class CommandTree {
                   "exitCode", failure.exitCode())));
       return failure.exitCode();
     }
-    terminal.problem("error: " + failure.text());
+    terminal.printErr("error: " + failure.text());
     if (!failure.advice().isEmpty()) {
-      terminal.problem("       " + failure.advice());
+      terminal.printErr("       " + failure.advice());
     }
     if (failure != exception && Boolean.getBoolean("flotilla.trace")) {
       exception.printStackTrace(System.err);

@@ -29,7 +29,7 @@ public final class CompletionCommand implements Callable<Integer> {
     zsh
   }
 
-  private static final String ZSH_HEAD =
+  private static final String ZSH_PREAMBLE =
       """
       # zsh completes with scripts for bash once it is told to.
       if ! type compdef > /dev/null 2>&1; then
@@ -56,7 +56,7 @@ public final class CompletionCommand implements Callable<Integer> {
   public Integer call() {
     CommandSpec root = spec.root();
     String script = AutoComplete.bash(root.name(), root.commandLine());
-    String text = shell == Shell.zsh ? ZSH_HEAD + script : script;
+    String text = shell == Shell.zsh ? ZSH_PREAMBLE + script : script;
     output.print(
         terminal, Json.object("shell", shell.name(), "script", text), text.stripTrailing());
     return ExitCode.DONE;

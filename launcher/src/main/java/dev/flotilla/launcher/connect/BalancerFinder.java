@@ -30,52 +30,53 @@ final class BalancerFinder {
    * The delay before the next balancer is probed as well, so that a healthy cluster receives a
    * single probe.
    */
-  private static final long HEDGE_MILLIS = 250;
+  private static final long HEDGE_DELAY_MILLIS = 250;
 
   private final Supplier<List<BalancerSummary>> registered;
   private final Predicate<String> reachesCluster;
-  private final Predicate<String> answers;
+  private final Predicate<String> isLive;
 
   /** Creates a finder. Both predicates probe an HTTP address, and must return within a timeout. */
   BalancerFinder(
       Supplier<List<BalancerSummary>> registered,
       Predicate<String> reachesCluster,
-      Predicate<String> answers) {
+      Predicate<String> isLive) {
     this.registered = registered;
     this.reachesCluster = reachesCluster;
-    this.answers = answers;
+    this.isLive = isLive;
   }
 
   static BalancerFinder of(ClusterOption cluster) {
     return new BalancerFinder(
-        () -> askNodes(cluster), HttpProbe::reachesCluster, HttpProbe::isLiveBalancer);
+        () -> fetchRegistered(cluster), HttpProbe::reachesCluster, HttpProbe::isLiveBalancer);
   }
 
   /**
    * Returns a balancer that can reach the cluster. Falls back to a balancer that is merely running,
    * and finally to the first candidate, so that the command reports the failure to connect.
    *
-   * @param ofFile the balancers in the cluster file
-   * @param suits selects the balancers that have the port that the command needs
+   * @param configured the balancers in the cluster file
+   * @param filter selects the balancers that have the port that the command needs
    */
-  Optional<BalancerSummary> find(List<BalancerSummary> ofFile, Predicate<BalancerSummary> suits) {
-    List<BalancerSummary> listed = ofFile.stream().filter(suits).toList();
-    return race(listed, reachesCluster)
+  Optional<BalancerSummary> find(
+      List<BalancerSummary> configured, Predicate<BalancerSummary> filter) {
+    List<BalancerSummary> listed = configured.stream().filter(filter).toList();
+    return probeHedged(listed, reachesCluster)
         .or(() -> {
           List<BalancerSummary> others =
               registered.get().stream()
-                  .filter(suits)
+                  .filter(filter)
                   .filter(
                       each -> listed.stream().noneMatch(tried -> tried.http().equals(each.http())))
                   .toList();
           List<BalancerSummary> all = Stream.concat(listed.stream(), others.stream()).toList();
-          return race(others, reachesCluster)
-              .or(() -> all.size() > 1 ? race(all, answers) : Optional.empty())
+          return probeHedged(others, reachesCluster)
+              .or(() -> all.size() > 1 ? probeHedged(all, isLive) : Optional.empty())
               .or(() -> all.stream().findFirst());
         });
   }
 
-  private static Optional<BalancerSummary> race(
+  private static Optional<BalancerSummary> probeHedged(
       List<BalancerSummary> candidates, Predicate<String> probe) {
     CompletableFuture<Optional<BalancerSummary>> winner = new CompletableFuture<>();
     List<CompletableFuture<Void>> probes = new ArrayList<>();
@@ -92,7 +93,7 @@ final class BalancerFinder {
       probes.add(
           CompletableFuture.runAsync(attempt, task -> Thread.ofPlatform().daemon().start(task)));
       CompletableFuture.anyOf(winner, probes.getLast())
-          .completeOnTimeout(false, HEDGE_MILLIS, TimeUnit.MILLISECONDS)
+          .completeOnTimeout(false, HEDGE_DELAY_MILLIS, TimeUnit.MILLISECONDS)
           .join();
     }
     CompletableFuture.anyOf(
@@ -101,7 +102,7 @@ final class BalancerFinder {
     return winner.getNow(Optional.empty());
   }
 
-  private static List<BalancerSummary> askNodes(ClusterOption cluster) {
+  private static List<BalancerSummary> fetchRegistered(ClusterOption cluster) {
     try (ClusterConnection nodes = new ClusterConnection(cluster.config(), META_TIMEOUT, false)) {
       if (nodes.layoutMessage().getLevel().getLevel() < Levels.V0_6) {
         return List.of();

@@ -10,13 +10,13 @@ import dev.flotilla.control.balancers.BalancerSummary;
 import dev.flotilla.launcher.cluster.ProcessFile;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.options.ClusterOption;
-import dev.flotilla.launcher.options.FlagValues;
+import dev.flotilla.launcher.options.OptionConverters;
 import dev.flotilla.launcher.options.OutputOption;
 import dev.flotilla.launcher.options.TlsOptions;
 import dev.flotilla.launcher.options.TokenOption;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.server.config.ClusterConfig;
-import dev.flotilla.server.config.FileBalancers;
+import dev.flotilla.server.config.ConfiguredBalancers;
 import dev.flotilla.server.config.ProcessCredentials;
 import dev.flotilla.tls.CertificateFiles;
 import dev.flotilla.transfer.CopyProgress;
@@ -53,23 +53,23 @@ public final class ClientOptions {
   @Option(
       names = "--timeout",
       paramLabel = "TIME",
-      converter = FlagValues.Wait.class,
+      converter = OptionConverters.Timeout.class,
       description = "How long to wait for an answer, as in 500ms or 10s. Default: 10s.")
   private Duration timeout = DEFAULT_TIMEOUT;
 
   @Mixin private OutputOption output = new OutputOption();
 
   /** The selected balancer, which is cached because selection requires health probes. */
-  private @Nullable Balancer found;
+  private @Nullable Balancer selected;
 
   public boolean json() {
     return output.json();
   }
 
   public HttpApi client() {
-    Balancer to = balancer();
-    return new HttpApi(to.url(), timeout, tls.context(to.certificates()), token.token())
-        .withFailover(() -> find().url());
+    Balancer balancer = balancer();
+    return new HttpApi(balancer.url(), timeout, tls.context(balancer.certificates()), token.token())
+        .withFailover(() -> selectBalancer().url());
   }
 
   /**
@@ -79,23 +79,24 @@ public final class ClientOptions {
    * @throws CommandFailure if the cluster cannot be reached
    */
   public FlotillaClient connect() {
-    Balancer to = balancer();
-    Optional<CertificateFiles> files = tls.files(to.certificates());
+    Balancer balancer = balancer();
+    Optional<CertificateFiles> files = tls.files(balancer.certificates());
     String secret = token.token();
-    if (secret == null && files.isEmpty() && needsLogIn(to)) {
-      throw CommandFailure.failed("The cluster requires a login.", HttpApi.LOG_IN);
+    if (secret == null && files.isEmpty() && needsLogIn(balancer)) {
+      throw CommandFailure.failed("The cluster requires a login.", HttpApi.LOGIN_ADVICE);
     }
-    FlotillaClientBuilder builder = FlotillaClient.builder(to.all().toArray(String[]::new));
+    FlotillaClientBuilder builder = FlotillaClient.builder(balancer.urls().toArray(String[]::new));
     try {
       builder.timeout(timeout);
     } catch (IllegalArgumentException tooLong) {
       throw CommandFailure.usage("--timeout is at most 10m for this command.", "");
     }
-    files.ifPresent(own -> builder.tls(own.authorities(), own.certificate(), own.key()));
+    files.ifPresent(certificates ->
+        builder.tls(certificates.authorities(), certificates.certificate(), certificates.key()));
     if (secret != null) {
       builder.token(secret);
     }
-    if (files.isEmpty() && "https".equals(to.url().getScheme())) {
+    if (files.isEmpty() && "https".equals(balancer.url().getScheme())) {
       tls.authorities().ifPresent(builder::tls);
     }
     try {
@@ -104,8 +105,8 @@ public final class ClientOptions {
       throw CommandFailure.failed(
           String.valueOf(e.getMessage()),
           e.reason() == Outcome.Reason.INVALID
-              ? HttpApi.LOG_IN
-              : "https".equals(to.url().getScheme()) && files.isEmpty()
+              ? HttpApi.LOGIN_ADVICE
+              : "https".equals(balancer.url().getScheme()) && files.isEmpty()
                   ? "To trust another authority: --ca FILE"
                   : "Start a cluster with: flotilla up (or say which cluster with --cluster).",
           e);
@@ -116,7 +117,7 @@ public final class ClientOptions {
    * Returns a connection for bulk copies. The default timeout is longer than usual, so that one
    * slow failover does not abort hours of copying.
    */
-  public StoreConnection bulk(FlotillaClient client) {
+  public StoreConnection bulkConnection(FlotillaClient client) {
     return StoreConnection.of(
         timeout.equals(DEFAULT_TIMEOUT) ? client.withTimeout(BULK_TIMEOUT) : client);
   }
@@ -128,7 +129,7 @@ public final class ClientOptions {
   public CopyProgress progress(Terminal terminal, String verb) {
     return json()
         ? CopyProgress.silent()
-        : new CopyProgress(verb, System::nanoTime, CopyProgress.LOG_INTERVAL, terminal::problem);
+        : new CopyProgress(verb, System::nanoTime, CopyProgress.LOG_INTERVAL, terminal::printErr);
   }
 
   /**
@@ -138,22 +139,22 @@ public final class ClientOptions {
   public ExchangeConnection exchange() {
     return new ExchangeConnection(
         () -> {
-          Balancer to = balancer();
+          Balancer balancer = balancer();
           String secret = token.token();
           return new Balancers(
-              to.all(),
-              tls.context(to.certificates()),
+              balancer.urls(),
+              tls.context(balancer.certificates()),
               secret == null ? null : () -> secret,
               new SecureRandom());
         },
         timeout);
   }
 
-  private boolean needsLogIn(Balancer to) {
-    HttpApi api = new HttpApi(to.url(), PROBE_TIMEOUT, tls.context(to.certificates()));
+  private boolean needsLogIn(Balancer balancer) {
+    HttpApi api = new HttpApi(balancer.url(), PROBE_TIMEOUT, tls.context(balancer.certificates()));
     try {
       return api.send("GET", BalancerSource.PATH).status() == 401;
-    } catch (CommandFailure noAnswer) {
+    } catch (CommandFailure noResponse) {
       return false;
     }
   }
@@ -185,32 +186,32 @@ public final class ClientOptions {
   /**
    * The balancer to connect to.
    *
-   * @param all {@code url}, followed by fallback URLs from the cluster file
+   * @param urls {@code url}, followed by fallback URLs from the cluster file
    * @param certificates the admin certificate; empty without TLS, or if only a URL was given
    */
-  private record Balancer(URI url, List<String> all, Optional<CertificateFiles> certificates) {}
+  private record Balancer(URI url, List<String> urls, Optional<CertificateFiles> certificates) {}
 
   private Balancer balancer() {
-    return found == null ? find() : found;
+    return selected == null ? selectBalancer() : selected;
   }
 
-  private Balancer find() {
+  private Balancer selectBalancer() {
     Optional<URI> url = cluster.balancer();
     if (url.isPresent()) {
       return new Balancer(url.get(), List.of(url.get().toString()), Optional.empty());
     }
-    Configured file = configured();
+    LocalConfig file = configuredBalancers();
     BalancerSummary live =
         BalancerFinder.of(cluster).find(file.balancers(), _ -> true).orElseThrow();
     // Skip the balancers listed before the live one, because their probes did not succeed.
-    List<String> all =
+    List<String> urls =
         Stream.concat(
                 Stream.of(live), file.balancers().stream().dropWhile(each -> !each.equals(live)))
             .map(each -> file.scheme() + each.http())
             .distinct()
             .toList();
-    found = new Balancer(ClusterOption.parse(all.getFirst()), all, file.certificates());
-    return found;
+    selected = new Balancer(ClusterOption.parseUrl(urls.getFirst()), urls, file.certificates());
+    return selected;
   }
 
   /**
@@ -221,42 +222,42 @@ public final class ClientOptions {
    */
   public Optional<String> addressOf(Function<BalancerSummary, String> port) {
     return BalancerFinder.of(cluster)
-        .find(configured().balancers(), each -> !port.apply(each).isEmpty())
+        .find(configuredBalancers().balancers(), each -> !port.apply(each).isEmpty())
         .map(port);
   }
 
-  private record Configured(
+  private record LocalConfig(
       List<BalancerSummary> balancers, String scheme, Optional<CertificateFiles> certificates) {}
 
   /**
    * Returns the locally configured balancers. Prefers {@code cluster.json}, which is faster to
    * parse than the cluster file and has the ports that {@code flotilla up} chose.
    */
-  private Configured configured() {
+  private LocalConfig configuredBalancers() {
     Optional<ProcessFile> running =
         cluster.file().isPresent() ? Optional.empty() : ProcessFile.read(cluster.directory());
     if (running.isPresent()) {
-      var own = running.get().balancer();
-      BalancerSummary only =
+      var entry = running.get().balancer();
+      BalancerSummary summary =
           new BalancerSummary(
               "",
               BalancerSummary.UP,
               0,
               "",
-              own.http(),
-              Objects.toString(own.etcd(), ""),
-              Objects.toString(own.redis(), ""),
+              entry.http(),
+              Objects.toString(entry.etcd(), ""),
+              Objects.toString(entry.redis(), ""),
               "",
               List.of());
-      return new Configured(List.of(only), running.get().url(""), running.get().adminFiles());
+      return new LocalConfig(List.of(summary), running.get().url(""), running.get().adminFiles());
     }
     ClusterConfig config = cluster.config();
-    return new Configured(
-        FileBalancers.all(config).stream()
-            .map(each -> KnownBalancers.status(each, BalancerSummary.UP))
+    return new LocalConfig(
+        ConfiguredBalancers.all(config).stream()
+            .map(each -> KnownBalancers.toSummary(each, BalancerSummary.UP))
             .toList(),
         config.scheme(),
         Optional.ofNullable(config.security().tls())
-            .map(folder -> folder.files(ProcessCredentials.ADMIN)));
+            .map(tlsConfig -> tlsConfig.files(ProcessCredentials.ADMIN)));
   }
 }

@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * static and comes from the file.
  */
 public final class ClusterConnection implements AutoCloseable {
-  private static final long REFRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long REFRESH_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /**
    * How much longer to wait for the other nodes after one has reported a feature level below that
@@ -43,15 +43,15 @@ public final class ClusterConnection implements AutoCloseable {
    */
   private static final long GRACE_MILLIS = 250;
 
-  private final ClusterConfig file;
+  private final ClusterConfig fileConfig;
   private final @Nullable Credentials credentials;
   private final Network network;
   private final GrpcClusterAdmin admin;
   private final ClusterMonitor monitor;
   private final Duration timeout;
-  private final AtomicBoolean looked = new AtomicBoolean();
+  private final AtomicBoolean hasFetchedView = new AtomicBoolean();
   private final AtomicReference<@Nullable CurrentLayout> layout = new AtomicReference<>();
-  private long refreshedNanos = System.nanoTime();
+  private long lastRefreshNanos = System.nanoTime();
   private int refreshes;
 
   /**
@@ -71,7 +71,7 @@ public final class ClusterConnection implements AutoCloseable {
    */
   public ClusterConnection(
       ClusterConfig config, Duration timeout, boolean stateHash, String certificate) {
-    this.file = config;
+    this.fileConfig = config;
     this.timeout = timeout;
     this.credentials = ProcessCredentials.load(config, certificate);
     this.network = new Network(1).with(credentials);
@@ -82,26 +82,26 @@ public final class ClusterConnection implements AutoCloseable {
   }
 
   /** Sets the initial layout, so that it need not be fetched from the nodes first. */
-  void startFrom(CurrentLayout known) {
+  void setInitialLayout(CurrentLayout known) {
     layout.set(known);
   }
 
   private CurrentLayout layout() {
     if (layout.get() == null) {
-      CompletableFuture<Void> enough = new CompletableFuture<>();
-      CompletableFuture<?>[] answers =
-          file.grpcAddresses().values().stream()
+      CompletableFuture<Void> doneWaiting = new CompletableFuture<>();
+      CompletableFuture<?>[] responses =
+          fileConfig.grpcAddresses().values().stream()
               .map(address ->
-                  ask(address)
+                  fetchLayout(address)
                       .thenAccept(level ->
-                          enough.completeOnTimeout(
+                          doneWaiting.completeOnTimeout(
                               null, level < Levels.V0_2 ? GRACE_MILLIS : 0, TimeUnit.MILLISECONDS)))
               .toArray(CompletableFuture<?>[]::new);
-      CompletableFuture.anyOf(enough, CompletableFuture.allOf(answers))
+      CompletableFuture.anyOf(doneWaiting, CompletableFuture.allOf(responses))
           .exceptionally(_ -> null)
           .join();
       if (layout.get() == null) {
-        layout.compareAndSet(null, CurrentLayout.of(file));
+        layout.compareAndSet(null, CurrentLayout.of(fileConfig));
       }
     }
     return Objects.requireNonNull(layout.get());
@@ -112,14 +112,14 @@ public final class ClusterConnection implements AutoCloseable {
    * unless it is outdated, belongs to another cluster, or has a feature level below that of release
    * 0.2.
    */
-  private CompletableFuture<Integer> ask(String address) {
-    return LayoutRefresh.layoutOf(address, network, timeout)
-        .thenApply(answer -> {
-          int level = answer.getLevel().getLevel();
-          if (level >= Levels.V0_2 && answer.getClusterId().equals(file.clusterId())) {
-            CurrentLayout found = CurrentLayout.of(file, answer);
+  private CompletableFuture<Integer> fetchLayout(String address) {
+    return LayoutRefresh.fetchLayout(address, network, timeout)
+        .thenApply(response -> {
+          int level = response.getLevel().getLevel();
+          if (level >= Levels.V0_2 && response.getClusterId().equals(fileConfig.clusterId())) {
+            CurrentLayout found = CurrentLayout.of(fileConfig, response);
             layout.updateAndGet(known ->
-                known != null && known.message().getEpoch() > answer.getEpoch() ? known : found);
+                known != null && known.message().getEpoch() > response.getEpoch() ? known : found);
           }
           return level;
         });
@@ -130,10 +130,10 @@ public final class ClusterConnection implements AutoCloseable {
    * round-robin.
    */
   private synchronized void refresh() {
-    if (System.nanoTime() - refreshedNanos >= REFRESH_NANOS) {
-      refreshedNanos = System.nanoTime();
+    if (System.nanoTime() - lastRefreshNanos >= REFRESH_INTERVAL_NANOS) {
+      lastRefreshNanos = System.nanoTime();
       List<ClusterConfig.Node> nodes = config().nodes();
-      var _ = ask(nodes.get(refreshes++ % nodes.size()).grpcAddress());
+      var _ = fetchLayout(nodes.get(refreshes++ % nodes.size()).grpcAddress());
     }
   }
 
@@ -162,7 +162,7 @@ public final class ClusterConnection implements AutoCloseable {
    * busy machine, loading classes and connecting can take that long and would look like an outage.
    */
   public ClusterView fetchView() {
-    boolean first = !looked.getAndSet(true);
+    boolean first = !hasFetchedView.getAndSet(true);
     if (first) {
       layout();
     } else {
@@ -184,8 +184,9 @@ public final class ClusterConnection implements AutoCloseable {
    */
   public Optional<NodeStatus> status(String address) {
     Deadline deadline = Deadline.after(timeout.toMillis(), TimeUnit.MILLISECONDS);
-    NodeAnswer answer = admin.status(address, StatusRequest.getDefaultInstance(), deadline).join();
-    return answer instanceof NodeAnswer.Answered(NodeStatus status)
+    NodeAnswer response =
+        admin.status(address, StatusRequest.getDefaultInstance(), deadline).join();
+    return response instanceof NodeAnswer.Answered(NodeStatus status)
         ? Optional.of(status)
         : Optional.empty();
   }

@@ -3,7 +3,7 @@ package dev.flotilla.launcher.connect;
 import dev.flotilla.client.meta.MetaConnection;
 import dev.flotilla.client.meta.MetaException;
 import dev.flotilla.control.cluster.ClusterView;
-import dev.flotilla.control.state.Genesis;
+import dev.flotilla.control.state.InitialClusterState;
 import dev.flotilla.control.state.StateStore;
 import dev.flotilla.control.upgrade.Finalization;
 import dev.flotilla.control.upgrade.UpgradeReport;
@@ -28,12 +28,13 @@ import java.util.function.Supplier;
  * enables new formats) in the metadata group.
  */
 public final class ClusterUpgrade {
-  private static final long CALL_SECONDS = 15;
-  private static final Duration SETTLE_TIMEOUT = Duration.ofSeconds(15);
-  private static final long PAUSE_MILLIS = 100;
+  private static final long RPC_TIMEOUT_SECONDS = 15;
+  private static final Duration PROPAGATION_TIMEOUT = Duration.ofSeconds(15);
+  private static final long POLL_MILLIS = 100;
 
   /** How long the nodes continue to list a balancer after it has stopped. */
-  public static final Duration BALANCER_MEMORY = Duration.ofNanos(RecentBalancers.MEMORY_NANOS);
+  public static final Duration BALANCER_RETENTION =
+      Duration.ofNanos(RecentBalancers.RETENTION_NANOS);
 
   private ClusterUpgrade() {}
 
@@ -49,12 +50,14 @@ public final class ClusterUpgrade {
       ClusterConnection cluster, boolean force, Consumer<String> progress)
       throws InterruptedException {
     UpgradeReport report = awaitReport(cluster::fetchView, force, Poller.SYSTEM, progress);
-    return switch (attempt(cluster, report, force)) {
+    return switch (tryFinalize(cluster, report, force)) {
       case Finalization.Done done -> {
         // A timeout is harmless: a slow node's on-disk format is already raised, and the node
         // learns the level from its peers.
         Poller.SYSTEM.until(
-            () -> new UpgradeReport(cluster.fetchView()).isSettled(), SETTLE_TIMEOUT, PAUSE_MILLIS);
+            () -> new UpgradeReport(cluster.fetchView()).isLevelPropagated(),
+            PROPAGATION_TIMEOUT,
+            POLL_MILLIS);
         yield done.changed();
       }
       case Finalization.Refused refused ->
@@ -75,14 +78,14 @@ public final class ClusterUpgrade {
   static UpgradeReport awaitReport(
       Supplier<ClusterView> views, boolean force, Poller poller, Consumer<String> progress)
       throws InterruptedException {
-    Duration limit = BALANCER_MEMORY.plusSeconds(1);
+    Duration limit = BALANCER_RETENTION.plusSeconds(1);
     return poller.poll(
         () -> new UpgradeReport(views.get()),
         report -> {
           List<String> obstacles = report.obstacles(force);
           if (report.level() >= Levels.NEWEST
               || obstacles.isEmpty()
-              || !report.nodesInTheWay().isEmpty()) {
+              || !report.blockingNodes().isEmpty()) {
             return true;
           }
           progress.accept(
@@ -90,11 +93,11 @@ public final class ClusterUpgrade {
           return false;
         },
         limit,
-        PAUSE_MILLIS);
+        POLL_MILLIS);
   }
 
   static String advice(UpgradeReport report, boolean force) {
-    List<ClusterView.Node> nodes = report.nodesInTheWay();
+    List<ClusterView.Node> nodes = report.blockingNodes();
     if (nodes.stream().anyMatch(ClusterView.Node::answers)) {
       return "Every member must run this version. See flotilla upgrade.";
     }
@@ -109,18 +112,20 @@ public final class ClusterUpgrade {
         : "Restart the balancers that are named with this version, or add --force.";
   }
 
-  private static Finalization.Result attempt(
+  private static Finalization.Result tryFinalize(
       ClusterConnection cluster, UpgradeReport report, boolean force) {
     ClusterConfig config = cluster.config();
     try (MetaConnection meta = new MetaConnection(FileLayout.of(config), cluster.network())) {
       return new Finalization(
-              StateStore.in(meta.store()),
+              StateStore.backedBy(meta.store()),
               (node, format) ->
                   cluster
                       .admin()
                       .raiseFormat(
-                          node.address(), format, Deadline.after(CALL_SECONDS, TimeUnit.SECONDS)),
-              genesis(config, report.view()))
+                          node.address(),
+                          format,
+                          Deadline.after(RPC_TIMEOUT_SECONDS, TimeUnit.SECONDS)),
+              initialState(config, report.view()))
           .run(report, force)
           .join();
     } catch (CompletionException e) {
@@ -137,12 +142,13 @@ public final class ClusterUpgrade {
    * Builds the initial cluster state from the cluster file. Omits nodes that are not running,
    * because they have left the cluster and must not be assigned replicas.
    */
-  private static Genesis genesis(ClusterConfig config, ClusterView view) {
-    Genesis file = FileLayout.genesisOfExisting(config);
+  private static InitialClusterState initialState(ClusterConfig config, ClusterView view) {
+    InitialClusterState fromFile = FileLayout.initialStateForExistingData(config);
     List<NodeSpec> running =
-        file.nodes().stream()
+        fromFile.nodes().stream()
             .filter(node -> view.node(node.getId()).filter(UpgradeReport::isUpToDate).isPresent())
             .toList();
-    return new Genesis(file.layout(), file.ring(), file.settings(), running);
+    return new InitialClusterState(
+        fromFile.layout(), fromFile.ring(), fromFile.settings(), running);
   }
 }

@@ -13,18 +13,18 @@ public final class DatabaseHint {
   public static final String TEXT = "The keys of Redis's database 0 begin with redis/0/.";
   public static final String NO_KEY = "no key has this prefix. " + TEXT;
 
-  private static final String ROOT = "redis/";
+  private static final String REDIS_PREFIX = "redis/";
 
   /**
    * The timeout of the lookup for a hint. The command already has its result, and must not be
    * delayed by a leaderless group.
    */
-  private static final Duration PATIENCE = Duration.ofSeconds(1);
+  private static final Duration TIMEOUT = Duration.ofSeconds(1);
 
   private DatabaseHint() {}
 
-  public static boolean lacksDatabase(String name) {
-    return !name.isEmpty() && !name.startsWith(ROOT);
+  public static boolean lacksRedisPrefix(String name) {
+    return !name.isEmpty() && !name.startsWith(REDIS_PREFIX);
   }
 
   /**
@@ -32,7 +32,7 @@ public final class DatabaseHint {
    * or the cluster has no Redis keys.
    */
   public static Optional<String> ofKey(HttpApi balancer, String key) {
-    return lacksDatabase(key) && hasKeys(balancer, ROOT).orElse(false)
+    return lacksRedisPrefix(key) && hasKeys(balancer, REDIS_PREFIX).orElse(false)
         ? Optional.of(TEXT)
         : Optional.empty();
   }
@@ -42,7 +42,7 @@ public final class DatabaseHint {
    * matches.
    */
   public static Optional<String> ofPrefix(HttpApi balancer, String prefix) {
-    return lacksDatabase(prefix) && !hasKeys(balancer, prefix).orElse(true)
+    return lacksRedisPrefix(prefix) && !hasKeys(balancer, prefix).orElse(true)
         ? Optional.of(NO_KEY)
         : Optional.empty();
   }
@@ -51,7 +51,10 @@ public final class DatabaseHint {
   private static Optional<Boolean> hasKeys(HttpApi balancer, String prefix) {
     JsonNode page;
     try {
-      page = balancer.within(PATIENCE).get("/v1/kv" + HttpApi.query("prefix", prefix, "limit", 1));
+      page =
+          balancer
+              .withMaxTimeout(TIMEOUT)
+              .get("/v1/kv" + HttpApi.query("prefix", prefix, "limit", 1));
     } catch (CommandFailure e) {
       return Optional.empty();
     }

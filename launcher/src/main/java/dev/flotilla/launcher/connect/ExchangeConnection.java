@@ -30,16 +30,16 @@ import org.jspecify.annotations.Nullable;
  * thread-safe.
  */
 public final class ExchangeConnection implements StoreConnection, AutoCloseable {
-  private record Open(
+  private record Resources(
       Balancers balancers, ThreadTimer timer, ExecutorService loop, BalancerService service) {}
 
-  private final Supplier<Balancers> address;
+  private final Supplier<Balancers> balancersFactory;
   private final CallOptions options;
-  private @Nullable Open open;
-  private KvAnswer.@Nullable Failed refusal;
+  private @Nullable Resources resources;
+  private KvAnswer.@Nullable Failed connectFailure;
 
-  ExchangeConnection(Supplier<Balancers> address, Duration timeout) {
-    this.address = address;
+  ExchangeConnection(Supplier<Balancers> balancersFactory, Duration timeout) {
+    this.balancersFactory = balancersFactory;
     this.options = new CallOptions(timeout.toNanos(), null);
   }
 
@@ -49,9 +49,9 @@ public final class ExchangeConnection implements StoreConnection, AutoCloseable 
   @Override
   public synchronized CompletableFuture<KvAnswer> send(KvRequest request) {
     BalancerService service = service();
-    return refusal == null
+    return connectFailure == null
         ? service.execute(request, options)
-        : CompletableFuture.completedFuture(refusal);
+        : CompletableFuture.completedFuture(connectFailure);
   }
 
   /**
@@ -60,7 +60,7 @@ public final class ExchangeConnection implements StoreConnection, AutoCloseable 
    */
   public synchronized int level() {
     BalancerService service = service();
-    return refusal == null ? service.layout().level() : Levels.NEWEST;
+    return connectFailure == null ? service.layout().level() : Levels.NEWEST;
   }
 
   /**
@@ -71,14 +71,14 @@ public final class ExchangeConnection implements StoreConnection, AutoCloseable 
     BalancerService service = service();
     CompletableFuture<WatchPosition> position = new CompletableFuture<>();
     KvAnswer.Failed failure =
-        refusal != null
-            ? refusal
+        connectFailure != null
+            ? connectFailure
             : service
                 .position(
                     keys,
                     options,
-                    now -> {
-                      position.complete(now);
+                    current -> {
+                      position.complete(current);
                       return Optional.<KvAnswer.Failed>empty();
                     },
                     Optional::of)
@@ -115,26 +115,26 @@ public final class ExchangeConnection implements StoreConnection, AutoCloseable 
   @Override
   public synchronized int groupOfSlot(int slot) {
     BalancerService service = service();
-    return refusal == null ? service.slots().groupOf(slot) : 0;
+    return connectFailure == null ? service.slots().groupOf(slot) : 0;
   }
 
   private BalancerService service() {
-    if (open == null) {
-      open = connect();
-      refusal = open.service.describe(options).join().orElse(null);
+    if (resources == null) {
+      resources = connect();
+      connectFailure = resources.service.describe(options).join().orElse(null);
     }
-    return open.service;
+    return resources.service;
   }
 
-  private Open connect() {
-    Balancers balancers = address.get();
+  private Resources connect() {
+    Balancers balancers = balancersFactory.get();
     ThreadTimer timer = new ThreadTimer("flotilla-exchange-timer");
     ExecutorService loop =
         Executors.newSingleThreadExecutor(
             Thread.ofPlatform().daemon().name("flotilla-exchange").factory());
     RouterEnvironment environment =
         new RouterEnvironment(System::nanoTime, timer, new SecureRandom());
-    return new Open(
+    return new Resources(
         balancers,
         timer,
         loop,
@@ -143,10 +143,10 @@ public final class ExchangeConnection implements StoreConnection, AutoCloseable 
 
   @Override
   public synchronized void close() {
-    if (open != null) {
-      open.balancers.close();
-      open.timer.close();
-      open.loop.shutdownNow();
+    if (resources != null) {
+      resources.balancers.close();
+      resources.timer.close();
+      resources.loop.shutdownNow();
     }
   }
 }

@@ -46,22 +46,23 @@ import tools.jackson.databind.node.ObjectNode;
  */
 public final class HttpApi {
   /** A limit above any balancer response, against endless output from a wrong server. */
-  private static final int MAX_ANSWER_BYTES = 32 << 20;
+  private static final int MAX_BODY_BYTES = 32 << 20;
 
   /** The advice to print after an HTTP 401 response. */
-  public static final String LOG_IN =
+  public static final String LOGIN_ADVICE =
       "Put your token into FLOTILLA_TOKEN, or name its file with --token-file.";
 
   public static final byte[] EMPTY_BODY = {};
-  private static final Map<String, String> JSON = Map.of("Content-Type", "application/json");
+  private static final Map<String, String> JSON_HEADERS =
+      Map.of("Content-Type", "application/json");
 
   /** The header that every balancer response carries. */
-  private static final String GROUP = "X-Flotilla-Group";
+  private static final String GROUP_HEADER = "X-Flotilla-Group";
 
-  private static final String KEYS = "/v1/kv";
+  private static final String KV_PATH = "/v1/kv";
 
   private volatile URI server;
-  private volatile boolean hasAnswered;
+  private volatile boolean hasResponded;
   private @Nullable Supplier<URI> failover;
   private final Duration timeout;
   private final @Nullable SSLContext tls;
@@ -88,7 +89,7 @@ public final class HttpApi {
   }
 
   /** Returns a client for the same server whose timeout is at most {@code limit}. */
-  public HttpApi within(Duration limit) {
+  public HttpApi withMaxTimeout(Duration limit) {
     return new HttpApi(server, limit.compareTo(timeout) < 0 ? limit : timeout, tls, token);
   }
 
@@ -118,7 +119,7 @@ public final class HttpApi {
     /** Returns whether this is a balancer's "key not found", and not some other 404. */
     public boolean isAbsent() {
       return status == 404
-          && isProblem()
+          && isApiError()
           && document().path("code").asString("").equals("NOT_FOUND");
     }
 
@@ -128,7 +129,7 @@ public final class HttpApi {
     }
 
     /** Returns whether this is an error response that a balancer produced. */
-    boolean isProblem() {
+    boolean isApiError() {
       return status >= 400 && (!group.isEmpty() || document().has("outcome"));
     }
 
@@ -156,7 +157,7 @@ public final class HttpApi {
    */
   private boolean failOver() {
     URI failed = server;
-    server = failover == null || !hasAnswered ? failed : failover.get();
+    server = failover == null || !hasResponded ? failed : failover.get();
     return !server.equals(failed);
   }
 
@@ -208,7 +209,7 @@ public final class HttpApi {
     try {
       HttpURLConnection connection = request("GET", path, Map.of(), EMPTY_BODY);
       int status = connection.getResponseCode();
-      if (status != 200 || connection.getHeaderField(GROUP) == null) {
+      if (status != 200 || connection.getHeaderField(GROUP_HEADER) == null) {
         throw status < 400 ? notABalancer(status) : failure("", response(connection));
       }
       try (JsonParser lines = Json.MAPPER.createParser(connection.getInputStream())) {
@@ -234,11 +235,11 @@ public final class HttpApi {
   }
 
   public Response post(String path, Map<String, ? extends @Nullable Object> body) {
-    return send("POST", path, JSON, utf8(Json.text(body)));
+    return send("POST", path, JSON_HEADERS, utf8(Json.text(body)));
   }
 
   public Response put(String path, Map<String, ? extends @Nullable Object> body) {
-    return send("PUT", path, JSON, utf8(Json.text(body)));
+    return send("PUT", path, JSON_HEADERS, utf8(Json.text(body)));
   }
 
   public Response send(String method, String path) {
@@ -253,10 +254,10 @@ public final class HttpApi {
     Response response = exchange(method, path, headers, body);
     int status = response.status();
     // 404 and 412 have dedicated exit codes, so their origin is verified like that of a success.
-    if (status == 404 && !response.isProblem()) {
+    if (status == 404 && !response.isApiError()) {
       throw failure("", response);
     }
-    if (status == 412 ? !response.isProblem() : status < 400 && !isFromBalancer(path, response)) {
+    if (status == 412 ? !response.isApiError() : status < 400 && !isFromBalancer(path, response)) {
       throw notABalancer(status);
     }
     return response;
@@ -264,7 +265,7 @@ public final class HttpApi {
 
   /** Posts to a node, skipping the check that the response comes from a balancer. */
   public Response postToNode(String path) {
-    return exchange("POST", path, JSON, utf8("{}"));
+    return exchange("POST", path, JSON_HEADERS, utf8("{}"));
   }
 
   /**
@@ -275,8 +276,8 @@ public final class HttpApi {
     if (!response.group().isEmpty()) {
       return true;
     }
-    if (path.startsWith(KEYS)) {
-      return path.startsWith(KEYS + "?") && response.document().path("keys").isArray();
+    if (path.startsWith(KV_PATH)) {
+      return path.startsWith(KV_PATH + "?") && response.document().path("keys").isArray();
     }
     return !exchange("GET", "/v1/identify", Map.of(), EMPTY_BODY).group().isEmpty();
   }
@@ -285,19 +286,19 @@ public final class HttpApi {
     return CommandFailure.failed(
         "%s is not a Flotilla balancer: its answer (HTTP %d) is not one that a balancer gives."
             .formatted(server, status),
-        "Check the URL of --cluster. A proxy must pass on the header " + GROUP + ".");
+        "Check the URL of --cluster. A proxy must pass on the header " + GROUP_HEADER + ".");
   }
 
   private Response exchange(String method, String path, Map<String, String> headers, byte[] body) {
-    boolean reads = method.equals("GET");
+    boolean isRead = method.equals("GET");
     for (boolean isFirst = true; ; isFirst = false) {
       try {
         Response response = response(request(method, path, headers, body));
-        hasAnswered = true;
+        hasResponded = true;
         return response;
       } catch (IOException e) {
-        if (!(isFirst && reads && failOver())) {
-          throw ioFailure(reads, e);
+        if (!(isFirst && isRead && failOver())) {
+          throw ioFailure(isRead, e);
         }
       }
     }
@@ -314,15 +315,15 @@ public final class HttpApi {
    */
   public Optional<ObjectNode> batch(String document, Consumer<ObjectNode> results) {
     try {
-      HttpURLConnection connection = request("POST", "/v1/kv:batch", JSON, utf8(document));
+      HttpURLConnection connection = request("POST", "/v1/kv:batch", JSON_HEADERS, utf8(document));
       int status = connection.getResponseCode();
       if (status == 200) {
-        hasAnswered = true;
+        hasResponded = true;
         readResults(connection.getInputStream(), results);
         return Optional.empty();
       }
       Response response = response(connection);
-      if (status < 400 || ((status == 400 || status == 412) && !response.isProblem())) {
+      if (status < 400 || ((status == 400 || status == 412) && !response.isApiError())) {
         throw notABalancer(status);
       }
       if (status != 400 && status != 413) {
@@ -345,36 +346,36 @@ public final class HttpApi {
    * @throws CommandFailure if the request cannot be sent, or its outcome is unknown
    */
   public Response transaction(String document, @Nullable String id) {
-    Map<String, String> headers = new HashMap<>(JSON);
+    Map<String, String> headers = new HashMap<>(JSON_HEADERS);
     if (id != null) {
       headers.putAll(Map.of("X-Client-Id", id, "X-Request-Seq", "1"));
     }
-    CommandFailure open;
+    CommandFailure unknownOutcome;
     try {
       Response response = send("POST", "/v1/kv:txn", headers, utf8(document));
       if (response.status() < 500
           || response.document().path("outcome").asString("").equals("not_applied")) {
         return response;
       }
-      open = failure("", response);
-    } catch (NoAnswer e) {
-      open = e;
+      unknownOutcome = failure("", response);
+    } catch (NoResponse e) {
+      unknownOutcome = e;
     }
     throw new CommandFailure(
-        open.exitCode(),
-        open.text(),
+        unknownOutcome.exitCode(),
+        unknownOutcome.text(),
         id == null
             ? "Its writes may still arrive, so a repeat may apply them twice. A transaction that"
                 + " has an --id from the start is safe to repeat."
             : "Repeat it unchanged, with the same --id: it takes effect once.",
-        open);
+        unknownOutcome);
   }
 
   /** Signals that the request may have been sent, but no response was received. */
-  private static final class NoAnswer extends CommandFailure {
+  private static final class NoResponse extends CommandFailure {
     private static final long serialVersionUID = 1;
 
-    NoAnswer(int exitCode, String message, String advice, IOException cause) {
+    NoResponse(int exitCode, String message, String advice, IOException cause) {
       super(exitCode, message, advice, cause);
     }
   }
@@ -432,7 +433,7 @@ public final class HttpApi {
 
   private HttpURLConnection requestOnce(
       String method, String path, Map<String, String> headers, byte[] body) throws IOException {
-    boolean reads = method.equals("GET");
+    boolean isRead = method.equals("GET");
     HttpURLConnection connection =
         (HttpURLConnection) URI.create(server + path).toURL().openConnection();
     connection.setRequestMethod(method);
@@ -442,13 +443,13 @@ public final class HttpApi {
     if (token != null) {
       connection.setRequestProperty("Authorization", "Bearer " + token);
     }
-    if (!reads) {
+    if (!isRead) {
       // Without a fixed length the JDK would repeat a request when the connection breaks.
       connection.setDoOutput(true);
       connection.setFixedLengthStreamingMode(body.length);
     }
     connect(connection);
-    if (!reads) {
+    if (!isRead) {
       try (OutputStream out = connection.getOutputStream()) {
         out.write(body);
       }
@@ -460,8 +461,8 @@ public final class HttpApi {
     int status = connection.getResponseCode();
     try (InputStream in =
         status < 400 ? connection.getInputStream() : connection.getErrorStream()) {
-      byte[] body = in == null ? EMPTY_BODY : in.readNBytes(MAX_ANSWER_BYTES + 1);
-      if (body.length > MAX_ANSWER_BYTES) {
+      byte[] body = in == null ? EMPTY_BODY : in.readNBytes(MAX_BODY_BYTES + 1);
+      if (body.length > MAX_BODY_BYTES) {
         throw new IOException("the answer is longer than any of a balancer");
       }
       if (in != null && body.length < connection.getContentLengthLong()) {
@@ -471,7 +472,7 @@ public final class HttpApi {
           status,
           body,
           Objects.toString(connection.getHeaderField("ETag"), "").replace("\"", ""),
-          Objects.toString(connection.getHeaderField(GROUP), ""),
+          Objects.toString(connection.getHeaderField(GROUP_HEADER), ""),
           Objects.toString(connection.getHeaderField("X-Flotilla-Expires-In"), ""),
           Objects.toString(connection.getHeaderField("X-Flotilla-Change-Revision"), ""));
     }
@@ -506,20 +507,20 @@ public final class HttpApi {
   }
 
   /** Converts an I/O error. Unless the request is a read, its outcome is unknown. */
-  private CommandFailure ioFailure(boolean reads, IOException e) {
+  private CommandFailure ioFailure(boolean isRead, IOException e) {
     if (e instanceof SocketTimeoutException) {
-      return new NoAnswer(
+      return new NoResponse(
           ExitCode.NO_QUORUM,
           "No answer within %d ms%s"
-              .formatted(timeout.toMillis(), reads ? "." : "; whether it took effect is unknown."),
+              .formatted(timeout.toMillis(), isRead ? "." : "; whether it took effect is unknown."),
           "See flotilla status; a longer --timeout may help.",
           e);
     }
-    return new NoAnswer(
+    return new NoResponse(
         ExitCode.FAILED,
         "The connection to %s broke%s: %s"
-            .formatted(server, reads ? "" : "; whether it took effect is unknown", e.getMessage()),
-        reads ? "Try again." : "Read the key to find out, then try again.",
+            .formatted(server, isRead ? "" : "; whether it took effect is unknown", e.getMessage()),
+        isRead ? "Try again." : "Read the key to find out, then try again.",
         e);
   }
 
@@ -545,7 +546,7 @@ public final class HttpApi {
       case 503, 504 ->
           CommandFailure.noQuorum(
               text, "See flotilla status: the key's group may have too few nodes running.");
-      case 401 -> CommandFailure.failed(text, LOG_IN);
+      case 401 -> CommandFailure.failed(text, LOGIN_ADVICE);
       case 429 -> CommandFailure.failed(text, "The cluster is overloaded; try again in a moment.");
       case 507 -> CommandFailure.failed(text, "See flotilla quota.");
       default -> CommandFailure.failed(text, "");

@@ -8,7 +8,7 @@ import dev.flotilla.control.balancers.BalancerSummary;
 import dev.flotilla.launcher.cluster.HttpProbe;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ClusterConfig.NamedBalancer;
-import dev.flotilla.server.config.FileBalancers;
+import dev.flotilla.server.config.ConfiguredBalancers;
 import dev.flotilla.server.config.HostPort;
 import java.time.Duration;
 import java.util.List;
@@ -47,20 +47,20 @@ public final class KnownBalancers {
    *     no leader, because leases cannot expire then
    */
   public static List<BalancerSummary> merge(
-      BalancerRoster roster, boolean isCurrent, ClusterConfig file) {
+      BalancerRoster roster, boolean isCurrent, ClusterConfig fileConfig) {
     SortedMap<String, CompletableFuture<BalancerSummary>> all = new TreeMap<>();
     roster
         .statuses()
         .forEach(each ->
             all.put(
                 each.name(), isCurrent ? CompletableFuture.completedFuture(each) : probe(each)));
-    for (NamedBalancer entry : FileBalancers.all(file)) {
+    for (NamedBalancer entry : ConfiguredBalancers.all(fileConfig)) {
       boolean isUnnamed = entry.name().isEmpty();
-      BalancerSummary expected = status(entry, BalancerSummary.DOWN);
+      BalancerSummary expected = toSummary(entry, BalancerSummary.DOWN);
       if (isUnnamed && !roster.all().isEmpty()) {
         // An unnamed balancer that stays down is dropped from the roster, so list the file's
         // address as down. If that address responds, omit it, because it may be a proxy.
-        if (FileBalancers.setsHttp(file)
+        if (ConfiguredBalancers.setsHttp(fileConfig)
             && roster.statuses().stream().noneMatch(each -> each.http().equals(expected.http()))
             && !HttpProbe.isLiveBalancer(expected.http())) {
           all.put(expected.name(), CompletableFuture.completedFuture(expected));
@@ -69,7 +69,7 @@ public final class KnownBalancers {
         CompletableFuture<BalancerSummary> probed = probe(expected);
         // A cluster file implies a balancer at the default address, but a cluster may run without
         // one. List that implicit balancer only if it is running.
-        if (!isUnnamed || FileBalancers.setsHttp(file) || probed.join().runs()) {
+        if (!isUnnamed || ConfiguredBalancers.setsHttp(fileConfig) || probed.join().runs()) {
           all.put(expected.name(), probed);
         }
       }
@@ -80,25 +80,25 @@ public final class KnownBalancers {
   private static CompletableFuture<BalancerSummary> probe(BalancerSummary known) {
     return CompletableFuture.supplyAsync(
         () -> {
-          boolean answers = HttpProbe.isLiveBalancer(known.http());
-          return answers == known.runs()
+          boolean isLive = HttpProbe.isLiveBalancer(known.http());
+          return isLive == known.runs()
               ? known
-              : known.withState(answers ? BalancerSummary.UP : BalancerSummary.DOWN);
+              : known.withState(isLive ? BalancerSummary.UP : BalancerSummary.DOWN);
         },
         Thread::startVirtualThread);
   }
 
-  static BalancerSummary status(NamedBalancer entry, String state) {
-    String http = FileBalancers.advertised(entry.http());
+  static BalancerSummary toSummary(NamedBalancer entry, String state) {
+    String http = ConfiguredBalancers.advertised(entry.http());
     return new BalancerSummary(
         entry.name().isEmpty() ? http : entry.name(),
         state,
         0,
         "",
         http,
-        FileBalancers.advertised(entry.etcd()),
-        FileBalancers.advertised(entry.redis()),
-        FileBalancers.advertised(entry.redisSentinel()),
+        ConfiguredBalancers.advertised(entry.etcd()),
+        ConfiguredBalancers.advertised(entry.redis()),
+        ConfiguredBalancers.advertised(entry.redisSentinel()),
         List.of());
   }
 

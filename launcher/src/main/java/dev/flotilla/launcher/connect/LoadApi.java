@@ -11,20 +11,20 @@ import org.jspecify.annotations.Nullable;
  * /api/slow}).
  */
 public record LoadApi(HttpApi http) {
-  private static final String SLOW = "/api/slow";
+  private static final String SLOW_LOG_PATH = "/api/slow";
 
   public TopReport top(int rows) {
     return read(http.send("GET", "/api/top?limit=" + rows), TopReport.class);
   }
 
-  public SlowReport slow(int entries) {
-    return read(http.send("GET", SLOW + "?limit=" + entries), SlowReport.class);
+  public SlowReport slowLog(int entries) {
+    return read(http.send("GET", SLOW_LOG_PATH + "?limit=" + entries), SlowReport.class);
   }
 
   /**
    * Changes the slow log's settings. A null argument leaves the corresponding setting unchanged.
    */
-  public SlowReport setSlow(@Nullable String slowerThan, @Nullable Integer maxEntries) {
+  public SlowReport configureSlowLog(@Nullable String slowerThan, @Nullable Integer maxEntries) {
     Map<String, String> settings = new HashMap<>();
     if (slowerThan != null) {
       settings.put("slowerThan", slowerThan);
@@ -32,11 +32,11 @@ public record LoadApi(HttpApi http) {
     if (maxEntries != null) {
       settings.put("maxEntries", maxEntries.toString());
     }
-    return read(http.post(SLOW, settings), SlowReport.class);
+    return read(http.post(SLOW_LOG_PATH, settings), SlowReport.class);
   }
 
-  public SlowReport resetSlow() {
-    return read(http.send("DELETE", SLOW), SlowReport.class);
+  public SlowReport resetSlowLog() {
+    return read(http.send("DELETE", SLOW_LOG_PATH), SlowReport.class);
   }
 
   /**

@@ -20,9 +20,9 @@ import java.util.function.Consumer;
  */
 public record Readiness(ClusterView view, List<String> missing) {
   private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(2);
-  private static final long PAUSE_MILLIS = 50;
+  private static final long POLL_MILLIS = 50;
 
-  public boolean serves() {
+  public boolean isReady() {
     return missing.isEmpty();
   }
 
@@ -31,10 +31,10 @@ public record Readiness(ClusterView view, List<String> missing) {
    * started all nodes, so the usual advice to start or recover them does not apply.
    */
   public String notReadyReason() {
-    List<String> silent =
+    List<String> unresponsive =
         view.nodes().stream().filter(node -> !node.answers()).map(ClusterView.Node::name).toList();
-    if (!silent.isEmpty()) {
-      return "no answer from " + String.join(", ", silent);
+    if (!unresponsive.isEmpty()) {
+      return "no answer from " + String.join(", ", unresponsive);
     }
     List<String> findings =
         view.diagnosis().findings().stream()
@@ -65,14 +65,14 @@ public record Readiness(ClusterView view, List<String> missing) {
       throws InterruptedException {
     long deadline = System.nanoTime() + timeout.toNanos();
     try (ClusterConnection cluster = new ClusterConnection(config, STATUS_TIMEOUT, false)) {
-      cluster.startFrom(CurrentLayout.lastKnown(config));
+      cluster.setInitialLayout(CurrentLayout.lastKnown(config));
       while (true) {
-        Readiness found = of(cluster.config(), cluster.fetchView());
-        if (found.serves() || cancelled.getAsBoolean() || System.nanoTime() - deadline >= 0) {
-          return found;
+        Readiness readiness = of(cluster.config(), cluster.fetchView());
+        if (readiness.isReady() || cancelled.getAsBoolean() || System.nanoTime() - deadline >= 0) {
+          return readiness;
         }
-        progress.accept("waiting for " + String.join(", ", found.missing));
-        Thread.sleep(PAUSE_MILLIS);
+        progress.accept("waiting for " + String.join(", ", readiness.missing));
+        Thread.sleep(POLL_MILLIS);
       }
     }
   }
@@ -81,7 +81,7 @@ public record Readiness(ClusterView view, List<String> missing) {
     List<String> missing = new ArrayList<>();
     for (ClusterConfig.Group group : config.groups()) {
       if (!group.isMeta()
-          && !view.group(group.id()).map(ClusterView.Group::takesWrites).orElse(false)) {
+          && !view.group(group.id()).map(ClusterView.Group::acceptsWrites).orElse(false)) {
         missing.add(group.name());
       }
     }

@@ -44,7 +44,7 @@ public final class TopologyApi {
    * keyed by the subject's name. The map is empty with release 0.3, whose status reports no
    * subjects.
    */
-  public Map<String, String> troubles() {
+  public Map<String, String> problemCauses() {
     Map<String, String> causes = new HashMap<>();
     for (JsonNode finding : http.send("GET", "/api/status").document().path("findings")) {
       for (JsonNode subject : finding.path("subjects")) {
@@ -162,7 +162,7 @@ public final class TopologyApi {
               .without(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
               .readValue(response.body());
       case 400 -> throw CommandFailure.usage(detail, "");
-      case 401 -> throw CommandFailure.failed(detail, HttpApi.LOG_IN);
+      case 401 -> throw CommandFailure.failed(detail, HttpApi.LOGIN_ADVICE);
       case 404 -> throw CommandFailure.notFound(detail, "");
       case 409 -> throw CommandFailure.failed(detail, "Nothing was changed.");
       case 503, 504 ->

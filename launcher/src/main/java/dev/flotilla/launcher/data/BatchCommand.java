@@ -51,7 +51,7 @@ import tools.jackson.databind.node.ObjectNode;
       "  echo '{\"op\":\"put\",\"key\":\"s\",\"value\":\"1\",\"ttl\":\"30s\"}' | flotilla batch --json"
     })
 public final class BatchCommand implements Callable<Integer> {
-  private static final int MAX_NAMED = 10;
+  private static final int MAX_LISTED_FAILURES = 10;
 
   @Mixin private ClientOptions options = new ClientOptions();
 
@@ -67,8 +67,8 @@ public final class BatchCommand implements Callable<Integer> {
   private final Terminal terminal;
   private final Supplier<InputStream> standardInput;
   private final List<String> firstFailed = new ArrayList<>();
-  private long lines;
-  private long failed;
+  private long lineCount;
+  private long failureCount;
 
   public BatchCommand(Terminal terminal) {
     this(terminal, ValueInput::standardInput);
@@ -81,67 +81,67 @@ public final class BatchCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    BatchRun run = new BatchRun(options.client()::batch, this::report);
+    BatchRunner runner = new BatchRunner(options.client()::batch, this::report);
     try (InputStream in = ValueInput.open(file, standardInput)) {
-      terminal.whenInterrupted("Lines without a result may have taken effect too.");
-      send(in, run);
+      terminal.setInterruptNotice("Lines without a result may have taken effect too.");
+      send(in, runner);
     }
-    if (failed > 0) {
+    if (failureCount > 0) {
       throw CommandFailure.failed(
           "%d of %d %s failed: %s%s."
               .formatted(
-                  failed,
-                  lines,
-                  lines == 1 ? "line" : "lines",
+                  failureCount,
+                  lineCount,
+                  lineCount == 1 ? "line" : "lines",
                   String.join(", ", firstFailed),
-                  failed > firstFailed.size() ? " and others" : ""),
+                  failureCount > firstFailed.size() ? " and others" : ""),
           "The output has the result of each line.");
     }
     return ExitCode.DONE;
   }
 
-  private void send(InputStream in, BatchRun run) {
-    long number = 0;
+  private void send(InputStream in, BatchRunner runner) {
+    long lastLineNumber = 0;
     try (LineWarnings warnings = LineWarnings.onStandardError(terminal, options)) {
       OperationReader input =
-          new OperationReader(in, json ? BatchLine.Form.JSON : BatchLine.Form.TEXT);
+          new OperationReader(in, json ? BatchLine.Syntax.JSON : BatchLine.Syntax.TEXT);
       for (Optional<BatchLine> next = input.next(); next.isPresent(); next = input.next()) {
         BatchLine line = next.get();
         if (!line.warning().isEmpty()) {
           warnings.add(line.number(), line.warning());
         }
-        run.add(line);
-        number = line.number();
+        runner.add(line);
+        lastLineNumber = line.number();
       }
     } catch (IOException e) {
-      run.flush();
+      runner.flush();
       throw CommandFailure.failed(
-          number == 0
+          lastLineNumber == 0
               ? "The input cannot be read: " + e.getMessage() + "."
               : "Reading failed after line %d: %s. All lines before were sent."
-                  .formatted(number, e.getMessage()),
+                  .formatted(lastLineNumber, e.getMessage()),
           "",
           e);
     }
-    run.flush();
+    runner.flush();
   }
 
   private void report(BatchLine line, ObjectNode result) {
-    lines++;
+    lineCount++;
     int status = result.path("status").asInt(0);
     // An absent key is a normal result of a read, a delete or a touch (a TTL update).
     boolean isAbsent = status == 404 && !line.verb().equals("put");
     boolean isFailure = status / 100 != 2 && !isAbsent;
-    if (isFailure && ++failed <= MAX_NAMED) {
-      firstFailed.add(line.place());
+    if (isFailure && ++failureCount <= MAX_LISTED_FAILURES) {
+      firstFailed.add(line.location());
     }
     if (options.json()) {
       terminal.line(line.document(result));
     } else if (isFailure) {
       String problem = HttpApi.problemText(result, 0);
-      terminal.line(line.place() + ": " + terminal.red("failed: ") + problem);
+      terminal.line(line.location() + ": " + terminal.red("failed: ") + problem);
     } else {
-      terminal.line(line.place() + ": " + line.describe(result, false));
+      terminal.line(line.location() + ": " + line.describe(result, false));
     }
   }
 }

@@ -3,7 +3,7 @@ package dev.flotilla.launcher.data;
 import dev.flotilla.server.json.Json;
 import dev.flotilla.text.DidYouMean;
 import dev.flotilla.text.OneLine;
-import dev.flotilla.transfer.jsonl.ExportMarks;
+import dev.flotilla.transfer.jsonl.ExportMarkers;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -47,7 +47,7 @@ record BatchLine(
     String problem,
     String warning) {
   /** The syntax of the input. {@code TRANSACTION} is JSON with additional fields. */
-  enum Form {
+  enum Syntax {
     TEXT,
     JSON,
     TRANSACTION
@@ -58,7 +58,7 @@ record BatchLine(
    */
   static final int MAX_BYTES = (8 << 20) - 64;
 
-  private static final Pattern TEXT =
+  private static final Pattern TEXT_LINE =
       Pattern.compile("[ \t]*([^ \t]+)(?:[ \t]+([^ \t]+)(?:[ \t](.*))?)?[ \t]*", Pattern.DOTALL);
   private static final String NO_BREAK_SPACE = "\u00a0";
   private static final List<String> VERBS = List.of("SET", "GET", "DELETE");
@@ -83,22 +83,22 @@ record BatchLine(
       Stream.concat(FIELDS.stream(), Stream.of("if_change_revision", "keep_ttl")).toList();
 
   /** A reader that rejects duplicate fields, as the balancer does. */
-  private static final ObjectReader JSON =
+  private static final ObjectReader JSON_READER =
       Json.MAPPER.reader().with(StreamReadFeature.STRICT_DUPLICATE_DETECTION);
 
-  static BatchLine refused(long number, String problem) {
+  static BatchLine invalid(long number, String problem) {
     return new BatchLine(number, 0, "", "", "", problem, "");
   }
 
   private static BatchLine tooLong(long number) {
-    return refused(number, "It is too long for a batch; use flotilla set, with - for the value.");
+    return invalid(number, "It is too long for a batch; use flotilla set, with - for the value.");
   }
 
   boolean canBeSent() {
     return problem.isEmpty();
   }
 
-  boolean writes() {
+  boolean isWrite() {
     return !verb.equals("get");
   }
 
@@ -106,14 +106,14 @@ record BatchLine(
    * Returns the operation's location in the input, such as {@code 7}, or {@code 7.2} for the second
    * operation on line 7.
    */
-  String place() {
+  String location() {
     return position == 0 ? Long.toString(number) : number + "." + position;
   }
 
   /**
    * Returns the location in the form that starts an error message, such as "Line 7, operation 2".
    */
-  String title() {
+  String messagePrefix() {
     return "Line " + number + (position == 0 ? "" : ", operation " + position);
   }
 
@@ -132,11 +132,11 @@ record BatchLine(
    * @param text a line without its terminator, or all lines of one JSON value
    * @return the operations: none for a skipped line, and possibly several for a JSON array
    */
-  static List<BatchLine> parse(long number, String text, Form form) {
+  static List<BatchLine> parse(long number, String text, Syntax syntax) {
     if (isSkipped(text)) {
       return List.of();
     }
-    return switch (form) {
+    return switch (syntax) {
       case TEXT -> List.of(ofText(number, text));
       case JSON -> ofJson(number, text, FIELDS);
       case TRANSACTION -> ofJson(number, text, TRANSACTION_FIELDS);
@@ -181,30 +181,30 @@ record BatchLine(
   }
 
   private static BatchLine ofText(long number, String line) {
-    Matcher words = TEXT.matcher(line);
-    String verb = words.matches() ? words.group(1).toUpperCase(Locale.ROOT) : "";
+    Matcher matcher = TEXT_LINE.matcher(line);
+    String verb = matcher.matches() ? matcher.group(1).toUpperCase(Locale.ROOT) : "";
     String op = OPERATIONS.get(verb);
     if (op == null) {
-      return refused(number, unknownVerb(line, verb));
+      return invalid(number, unknownVerb(line, verb));
     }
-    String key = words.group(2);
-    String value = words.group(3);
+    String key = matcher.group(2);
+    String value = matcher.group(3);
     if (key == null) {
-      return refused(number, verb + " needs a key.");
+      return invalid(number, verb + " needs a key.");
     }
     ObjectNode operation = Json.MAPPER.createObjectNode().put("op", op).put("key", key);
     if (!op.equals("put")) {
       return value == null || value.isBlank()
           ? ofOperation(number, operation, warning(line, verb, key, null))
-          : refused(
+          : invalid(
               number,
               verb
                   + " takes a key without blanks and nothing else. Write a line for each key; --json"
                   + " takes any key"
-                  + RedisLine.asJson(line).map(json -> ", as in " + json).orElse("."));
+                  + RedisSyntaxHints.asJson(line).map(json -> ", as in " + json).orElse("."));
     }
     if (value == null) {
-      return refused(number, "SET needs a value; for an empty one put a blank after the key.");
+      return invalid(number, "SET needs a value; for an empty one put a blank after the key.");
     }
     return ofOperation(number, operation.put("value", value), warning(line, verb, key, value));
   }
@@ -212,7 +212,7 @@ record BatchLine(
   private static String warning(String line, String verb, String key, @Nullable String value) {
     return key.contains(NO_BREAK_SPACE)
         ? "A no-break space is part of the key. To end the key there, use a plain one."
-        : RedisLine.warning(line, verb, key, value);
+        : RedisSyntaxHints.warning(line, verb, key, value);
   }
 
   private static String unknownVerb(String line, String verb) {
@@ -222,8 +222,8 @@ record BatchLine(
     if (verb.contains(NO_BREAK_SPACE)) {
       return "It has a no-break space; use a plain one.";
     }
-    String start = OneLine.shortened(verb);
-    return RedisLine.advice(line, start)
+    String start = OneLine.abbreviate(verb);
+    return RedisSyntaxHints.advice(line, start)
         .map(advice -> "There is no " + start + " in a batch; " + advice)
         .orElseGet(() ->
             "There is no %s%s; expected SET key value, GET key or DELETE key."
@@ -233,7 +233,7 @@ record BatchLine(
   private static List<BatchLine> ofJson(long number, String text, List<String> fields) {
     JsonNode value;
     try {
-      value = JSON.readTree(text);
+      value = JSON_READER.readTree(text);
     } catch (JacksonException e) {
       return List.of(notJson(number, text, e));
     }
@@ -242,7 +242,7 @@ record BatchLine(
     }
     JsonNode list = value.isArray() ? value : value.path("ops");
     if (!list.isArray() || (value.isObject() && value.size() > 1)) {
-      return List.of(refused(number, "Expected an array in the field ops and no other field."));
+      return List.of(invalid(number, "Expected an array in the field ops and no other field."));
     }
     List<Long> lines = linesOfElements(number, text);
     List<BatchLine> operations = new ArrayList<>();
@@ -250,14 +250,14 @@ record BatchLine(
     for (int i = 0; i < list.size(); i++) {
       long line = lines.get(i);
       position = i > 0 && lines.get(i - 1) == line ? position + 1 : 1;
-      boolean isAlone = position == 1 && (i + 1 == list.size() || lines.get(i + 1) != line);
-      operations.add(ofValue(line, list.get(i), fields).at(isAlone ? 0 : position));
+      boolean isOnlyOnLine = position == 1 && (i + 1 == list.size() || lines.get(i + 1) != line);
+      operations.add(ofValue(line, list.get(i), fields).withPosition(isOnlyOnLine ? 0 : position));
     }
     return operations;
   }
 
-  private BatchLine at(int inLine) {
-    return new BatchLine(number, inLine, verb, key, json, problem, warning);
+  private BatchLine withPosition(int newPosition) {
+    return new BatchLine(number, newPosition, verb, key, json, problem, warning);
   }
 
   /**
@@ -266,7 +266,7 @@ record BatchLine(
    */
   private static List<Long> linesOfElements(long firstLine, String text) {
     List<Long> lines = new ArrayList<>();
-    try (JsonParser parser = JSON.createParser(text)) {
+    try (JsonParser parser = JSON_READER.createParser(text)) {
       while (parser.nextToken() != JsonToken.START_ARRAY) {
         // Skip the start of the enclosing object and the field name.
       }
@@ -283,38 +283,39 @@ record BatchLine(
    * single-line text, because the parser treats a bare CR as a line break, whereas here it is
    * whitespace.
    */
-  private static long lineOf(TokenStreamLocation at, long firstLine, String text) {
-    return at.getLineNr() > 1 && text.indexOf('\n') >= 0
-        ? firstLine + at.getLineNr() - 1
+  private static long lineOf(TokenStreamLocation location, long firstLine, String text) {
+    return location.getLineNr() > 1 && text.indexOf('\n') >= 0
+        ? firstLine + location.getLineNr() - 1
         : firstLine;
   }
 
   private static BatchLine notJson(long number, String text, JacksonException failure) {
-    Optional<String> meant = RedisLine.asJson(text);
-    if (meant.isPresent()) {
-      return refused(number, "It is not JSON. Write: " + meant.get());
+    Optional<String> suggestion = RedisSyntaxHints.asJson(text);
+    if (suggestion.isPresent()) {
+      return invalid(number, "It is not JSON. Write: " + suggestion.get());
     }
-    TokenStreamLocation at = failure.getLocation();
+    TokenStreamLocation location = failure.getLocation();
     String problem = "It is not JSON: " + OneLine.jsonProblem(failure.getOriginalMessage());
-    return at == null || at.getColumnNr() < 1
-        ? refused(number, problem)
-        : refused(lineOf(at, number, text), problem + " (column " + at.getColumnNr() + ")");
+    return location == null || location.getColumnNr() < 1
+        ? invalid(number, problem)
+        : invalid(
+            lineOf(location, number, text), problem + " (column " + location.getColumnNr() + ")");
   }
 
   private static BatchLine ofValue(long number, JsonNode value, List<String> fields) {
     if (!(value instanceof ObjectNode operation)) {
-      return refused(number, "Expected an object such as {\"op\":\"get\",\"key\":\"a\"}.");
+      return invalid(number, "Expected an object such as {\"op\":\"get\",\"key\":\"a\"}.");
     }
     for (String field : operation.propertyNames()) {
       if (!fields.contains(field)) {
-        return refused(number, unknownField(operation, field, fields));
+        return invalid(number, unknownField(operation, field, fields));
       }
     }
     return ofOperation(number, operation, "");
   }
 
   private static String unknownField(ObjectNode operation, String field, List<String> fields) {
-    if (!operation.has("op") && (operation.has("revision") || operation.has(ExportMarks.TOTAL))) {
+    if (!operation.has("op") && (operation.has("revision") || operation.has(ExportMarkers.TOTAL))) {
       return "It is a line of an export, which flotilla import reads.";
     }
     return TRANSACTION_FIELDS.contains(field)
@@ -331,11 +332,11 @@ record BatchLine(
               ? Base64.getDecoder().decode(operation.path("key_base64").asString(""))
               : operation.path("key").asString("").getBytes(StandardCharsets.UTF_8);
     } catch (IllegalArgumentException e) {
-      return refused(number, "key_base64 is not base 64.");
+      return invalid(number, "key_base64 is not base 64.");
     }
     String json = operation.toString();
     if (!StandardCharsets.UTF_8.newEncoder().canEncode(json)) {
-      return refused(number, "It cannot be sent as UTF-8; use the fields with _base64.");
+      return invalid(number, "It cannot be sent as UTF-8; use the fields with _base64.");
     }
     return json.length() > MAX_BYTES
         ? tooLong(number)

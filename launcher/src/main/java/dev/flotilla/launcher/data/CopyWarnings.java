@@ -30,21 +30,21 @@ final class CopyWarnings {
     this.balancer = balancer;
   }
 
-  Optional<String> etcdKeys() {
+  Optional<String> etcdKeysWarning() {
     return hasKeys("/api/keyspace/keys" + HttpApi.query("limit", 1))
         ? Optional.of(
             "note: the separate keyspace of etcd's clients has keys, which are not exported.")
         : Optional.empty();
   }
 
-  Optional<String> keysOutsideRedis() {
+  Optional<String> nonRedisKeysWarning() {
     return hasKeys("/v1/kv" + HttpApi.query("end", "redis/", "limit", 1))
             || hasKeys("/v1/kv" + HttpApi.query("start", "redis0", "limit", 1))
         ? Optional.of("warning: the keys outside redis/ stay behind. Export them as JSON lines.")
         : Optional.empty();
   }
 
-  Optional<String> functionsOutside(String prefix) {
+  Optional<String> omittedFunctionsWarning(String prefix) {
     String key = StoredLibraries.KEY.toStringUtf8();
     return !key.startsWith(prefix) && hasKeys("/v1/kv" + HttpApi.query("prefix", key, "limit", 1))
         ? Optional.of("warning: functions are exported only without a PREFIX.")
@@ -55,7 +55,7 @@ final class CopyWarnings {
    * Returns a warning for each evicting quota on a prefix within a Redis database. The INFO command
    * does not show such quotas.
    */
-  List<String> quotasWithinDatabases() {
+  List<String> redisQuotaWarnings() {
     return evictingQuotas().keySet().stream()
         .filter(prefix -> prefix.toStringUtf8().matches("(?s)redis/\\d+/.+"))
         .map(CopyWarnings::evictionWarning)
@@ -71,9 +71,9 @@ final class CopyWarnings {
    * Wraps an import's destination so that, on completion, it reports the evicting quotas that cover
    * any written key.
    */
-  KeyTarget watchingQuotas(KeyTarget target, CopyReport report) {
+  KeyTarget withQuotaCheck(KeyTarget target, CopyReport report) {
     Map<ByteString, JsonNode> quotas = evictingQuotas();
-    return quotas.isEmpty() ? target : new QuotaWatch(target, quotas, report);
+    return quotas.isEmpty() ? target : new QuotaCheckingTarget(target, quotas, report);
   }
 
   private Map<ByteString, JsonNode> evictingQuotas() {
@@ -87,7 +87,7 @@ final class CopyWarnings {
   }
 
   private boolean hasKeys(String path) {
-    return !get(balancer.within(TIMEOUT), path).path("keys").isEmpty();
+    return !get(balancer.withMaxTimeout(TIMEOUT), path).path("keys").isEmpty();
   }
 
   /**
@@ -102,23 +102,24 @@ final class CopyWarnings {
     }
   }
 
-  private final class QuotaWatch implements KeyTarget {
+  private final class QuotaCheckingTarget implements KeyTarget {
     private final KeyTarget target;
-    private final Map<ByteString, JsonNode> before;
+    private final Map<ByteString, JsonNode> quotasBefore;
     private final CopyReport report;
     private final Map<ByteString, Long> importedBytes = new LinkedHashMap<>();
 
-    QuotaWatch(KeyTarget target, Map<ByteString, JsonNode> before, CopyReport report) {
+    QuotaCheckingTarget(
+        KeyTarget target, Map<ByteString, JsonNode> quotasBefore, CopyReport report) {
       this.target = target;
-      this.before = before;
+      this.quotasBefore = quotasBefore;
       this.report = report;
     }
 
     @Override
     public void write(SourceKey key) {
       long[] bytes = {key.name().size()};
-      target.write(key.observed(element -> bytes[0] += element.bytes()));
-      before.keySet().stream()
+      target.write(key.withObserver(element -> bytes[0] += element.bytes()));
+      quotasBefore.keySet().stream()
           .filter(key.name()::startsWith)
           .forEach(prefix -> importedBytes.merge(prefix, bytes[0], Long::sum));
     }
@@ -140,14 +141,14 @@ final class CopyWarnings {
     @Override
     public void finish() {
       target.finish();
-      Map<ByteString, JsonNode> after = evictingQuotas();
+      Map<ByteString, JsonNode> quotasAfter = evictingQuotas();
       importedBytes.forEach((prefix, bytes) -> {
-        JsonNode old = Objects.requireNonNull(before.get(prefix));
-        JsonNode now = after.getOrDefault(prefix, old);
+        JsonNode old = Objects.requireNonNull(quotasBefore.get(prefix));
+        JsonNode current = quotasAfter.getOrDefault(prefix, old);
         String quota = "the quota of " + OneLine.ofBytes(prefix.toByteArray());
-        if (now.path("evictedKeys").asLong(0) > old.path("evictedKeys").asLong(0)
-            || Math.max(report.kept() == 0 ? bytes : 0, now.path("usedBytes").asLong(0))
-                > now.path("limitBytes").asLong(0)) {
+        if (current.path("evictedKeys").asLong(0) > old.path("evictedKeys").asLong(0)
+            || Math.max(report.kept() == 0 ? bytes : 0, current.path("usedBytes").asLong(0))
+                > current.path("limitBytes").asLong(0)) {
           report.fail(
               "not all keys stay: "
                   + quota

@@ -76,9 +76,9 @@ public final class DuCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    require("--depth", depth, 1, 16);
-    require("--limit", limit, 1, 1_000);
-    require("--largest", largest, 0, 100);
+    requireInRange("--depth", depth, 1, 16);
+    requireInRange("--limit", limit, 1, 1_000);
+    requireInRange("--largest", largest, 0, 100);
     String query =
         HttpApi.query(
             "prefix", prefix, "depth", depth, "limit", limit, "largest", largest, "progress", true);
@@ -87,54 +87,54 @@ public final class DuCommand implements Callable<Integer> {
       terminal.line(Json.text(sizes));
       return ExitCode.DONE;
     }
-    lines(sizes, terminal).forEach(terminal::line);
+    formatReport(sizes, terminal).forEach(terminal::line);
     if (sizes.path("restricted").asBoolean(false)) {
-      terminal.problem("note: only the keys that you may read are counted.");
+      terminal.printErr("note: only the keys that you may read are counted.");
     } else if (keys(sizes) == 0 && !prefix.isEmpty()) {
-      terminal.problem("note: " + PatternHint.of(prefix).orElse(DatabaseHint.NO_KEY));
+      terminal.printErr("note: " + PatternHint.of(prefix).orElse(DatabaseHint.NO_KEY));
     }
     return ExitCode.DONE;
   }
 
-  private static void require(String option, int value, int min, int max) {
+  private static void requireInRange(String option, int value, int min, int max) {
     if (value < min || value > max) {
       throw CommandFailure.usage(
           "%s must be %d to %d, found %d".formatted(option, min, max, value), "");
     }
   }
 
-  private void showProgress(JsonNode soFar) {
+  private void showProgress(JsonNode partial) {
     if (!options.json()) {
-      int percent = (int) (100 * soFar.path("progress").asDouble(0));
+      int percent = (int) (100 * partial.path("progress").asDouble(0));
       terminal.progress(
           "Counting: %d %%, %s in %s keys so far"
-              .formatted(percent, Amounts.bytes(bytes(soFar)), grouped(keys(soFar))));
+              .formatted(percent, Amounts.bytes(bytes(partial)), formatCount(keys(partial))));
     }
   }
 
   /** Formats a response of {@code /api/sizes} as lines of text. */
-  static List<String> lines(JsonNode sizes, Terminal terminal) {
+  static List<String> formatReport(JsonNode sizes, Terminal terminal) {
     Table folders = new Table(">BYTES", ">SHARE", "", ">KEYS", ">WITH TTL", "FOLDER");
     boolean exact = true;
     for (JsonNode folder : sizes.path("folders")) {
       exact &= folder.path("exact").asBoolean(true);
-      row(folders, folder, bytes(sizes), name(folder, "prefix"));
+      addRow(folders, folder, bytes(sizes), name(folder, "prefix"));
     }
     if (keys(sizes.path("otherFolders")) > 0) {
-      row(
+      addRow(
           folders,
           sizes.path("otherFolders"),
           bytes(sizes),
           new Table.Cell("(other folders)", terminal::dim));
     }
     if (keys(sizes.path("direct")) > 0) {
-      row(
+      addRow(
           folders,
           sizes.path("direct"),
           bytes(sizes),
           new Table.Cell("(keys in no folder)", terminal::dim));
     }
-    row(folders, sizes, 0, new Table.Cell("(total)", terminal::bold));
+    addRow(folders, sizes, 0, new Table.Cell("(total)", terminal::bold));
     List<String> lines = new ArrayList<>(folders.lines(terminal::dim));
     if (!exact) {
       lines.add("");
@@ -158,18 +158,18 @@ public final class DuCommand implements Callable<Integer> {
   /**
    * Adds a row of usage figures to the table.
    *
-   * @param allBytes the total from which the row's percentage is computed, or 0 to omit the
+   * @param totalBytes the total from which the row's percentage is computed, or 0 to omit the
    *     percentage
    */
-  private static void row(Table table, JsonNode sum, long allBytes, Object name) {
-    String more = sum.path("exact").asBoolean(true) ? "" : "+";
-    double share = allBytes == 0 ? 0 : (double) bytes(sum) / allBytes;
+  private static void addRow(Table table, JsonNode usage, long totalBytes, Object name) {
+    String lowerBoundSuffix = usage.path("exact").asBoolean(true) ? "" : "+";
+    double share = totalBytes == 0 ? 0 : (double) bytes(usage) / totalBytes;
     table.row(
-        Amounts.bytes(bytes(sum)) + more,
-        allBytes == 0 ? "" : Math.round(100 * share) + " %",
+        Amounts.bytes(bytes(usage)) + lowerBoundSuffix,
+        totalBytes == 0 ? "" : Math.round(100 * share) + " %",
         "#".repeat(Math.clamp(Math.round(BAR_WIDTH * share), 0, BAR_WIDTH)),
-        grouped(keys(sum)) + more,
-        grouped(sum.path("keysWithTtl").asLong(0)) + more,
+        formatCount(keys(usage)) + lowerBoundSuffix,
+        formatCount(usage.path("keysWithTtl").asLong(0)) + lowerBoundSuffix,
         name);
   }
 
@@ -177,15 +177,15 @@ public final class DuCommand implements Callable<Integer> {
     return OneLine.of(json.path(field).asString(null), json.path(field + "Base64").asString(null));
   }
 
-  private static long keys(JsonNode sum) {
-    return sum.path("keys").asLong(0);
+  private static long keys(JsonNode usage) {
+    return usage.path("keys").asLong(0);
   }
 
-  private static long bytes(JsonNode sum) {
-    return sum.path("bytes").asLong(0);
+  private static long bytes(JsonNode usage) {
+    return usage.path("bytes").asLong(0);
   }
 
-  private static String grouped(long number) {
+  private static String formatCount(long number) {
     return String.format(Locale.ROOT, "%,d", number);
   }
 }

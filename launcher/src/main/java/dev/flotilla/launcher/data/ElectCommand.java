@@ -69,11 +69,11 @@ public final class ElectCommand implements Callable<Integer> {
     }
     try (FlotillaClient client = options.connect()) {
       if (value == null) {
-        return show(client.keyspace().leader(name));
+        return printLeader(client.keyspace().leader(name));
       }
       String published = value;
       return new GuardedCommand(command)
-          .runHolding(
+          .runWithLock(
               () -> Optional.of(client.keyspace().elect(name, published)), terminal, "elected")
           .orElseThrow();
     }
@@ -89,9 +89,9 @@ public final class ElectCommand implements Callable<Integer> {
     return dashes >= 0 && arguments.size() - dashes - 1 > command.size();
   }
 
-  private int show(Optional<KeyspaceEntry> leader) {
+  private int printLeader(Optional<KeyspaceEntry> leader) {
     if (leader.isEmpty()) {
-      terminal.problem("error: There is no leader of " + name + ".");
+      terminal.printErr("error: There is no leader of " + name + ".");
       return ExitCode.NOT_FOUND;
     }
     options.print(

@@ -33,20 +33,21 @@ public interface ExpiryCommands {
       @Parameters(paramLabel = "KEY", description = "The key.") String key) {
     // The conditional GET avoids transferring the value. HEAD would do so too, but would also drop
     // the body of an error.
-    HttpApi.Response answer =
+    HttpApi.Response response =
         options
             .client()
             .send("GET", keyPath(key), Map.of("If-None-Match", "*"), HttpApi.EMPTY_BODY);
-    String left =
-        (answer.status() == 304 || answer.isCollection() ? answer : answer.orFail(key)).expiresIn();
+    String remainingTtl =
+        (response.status() == 304 || response.isCollection() ? response : response.orFail(key))
+            .expiresIn();
     options.print(
         terminal(),
         Json.object(
             "key",
             key,
             "expiresInMillis",
-            left.isEmpty() ? null : Durations.parse(left).toMillis()),
-        left.isEmpty() ? "none" : left);
+            remainingTtl.isEmpty() ? null : Durations.parse(remainingTtl).toMillis()),
+        remainingTtl.isEmpty() ? "none" : remainingTtl);
     return ExitCode.DONE;
   }
 

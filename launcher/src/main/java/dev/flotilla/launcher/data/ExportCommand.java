@@ -7,7 +7,7 @@ import dev.flotilla.launcher.connect.DatabaseHint;
 import dev.flotilla.launcher.connect.ExchangeConnection;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
-import dev.flotilla.launcher.migration.OwnRedisPort;
+import dev.flotilla.launcher.migration.FlotillaRedisPort;
 import dev.flotilla.launcher.migration.RedisExport;
 import dev.flotilla.launcher.terminal.StopSignals;
 import dev.flotilla.launcher.terminal.Terminal;
@@ -19,7 +19,7 @@ import dev.flotilla.transfer.cluster.StoreSource;
 import dev.flotilla.transfer.file.ScratchFiles;
 import dev.flotilla.transfer.jsonl.JsonTarget;
 import dev.flotilla.transfer.live.DirectReads;
-import dev.flotilla.transfer.live.OwnChanges;
+import dev.flotilla.transfer.live.FlotillaChanges;
 import dev.flotilla.transfer.rdb.RdbTarget;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -89,18 +89,18 @@ public final class ExportCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
-    if (redis.isGiven()) {
+    if (redis.isAnySet()) {
       return copyToRedis();
     }
     if (isRdb() && terminal.isInteractive()) {
       throw CommandFailure.usage("An RDB file is not text.", "Add > dump.rdb to the command.");
     }
-    CopyReport report = new CopyReport("not exported", terminal::problem);
+    CopyReport report = new CopyReport("not exported", terminal::printErr);
     try (FlotillaClient client = options.connect()) {
-      terminal.whenInterrupted("The export is incomplete.");
+      terminal.setInterruptNotice("The export is incomplete.");
       Copier.copy(
           new StoreSource(
-              options.bulk(client),
+              options.bulkConnection(client),
               KeyInterval.ofPrefix(ByteString.copyFromUtf8(prefix)),
               isRdb() ? StoreSource.Mode.FOR_REDIS : StoreSource.Mode.AS_STORED,
               new KeyCountEstimate(options.client(), prefix),
@@ -114,13 +114,13 @@ public final class ExportCommand implements Callable<Integer> {
               : new JsonTarget(terminal.out(), report),
           options.progress(terminal, "exported"));
     }
-    CopyWarnings leftOut = new CopyWarnings(options.client());
+    CopyWarnings warnings = new CopyWarnings(options.client());
     if (prefix.isEmpty()) {
-      leftOut.etcdKeys().ifPresent(terminal::problem);
+      warnings.etcdKeysWarning().ifPresent(terminal::printErr);
     } else if (isRdb()) {
-      leftOut.functionsOutside(prefix).ifPresent(terminal::problem);
+      warnings.omittedFunctionsWarning(prefix).ifPresent(terminal::printErr);
     }
-    report(report.written());
+    printSummary(report.written());
     if (report.failed() > 0) {
       throw CommandFailure.failed(
           "%,d keys are missing, or are not of one instant.".formatted(report.failed()),
@@ -133,12 +133,12 @@ public final class ExportCommand implements Callable<Integer> {
     return format == Format.RDB || format == Format.VALKEY;
   }
 
-  private void report(long keys) {
-    terminal.problem("%,d keys exported".formatted(keys));
+  private void printSummary(long keys) {
+    terminal.printErr("%,d keys exported".formatted(keys));
     if (keys == 0) {
       PatternHint.print(prefix, terminal, options);
-      if (isRdb() && DatabaseHint.lacksDatabase(prefix)) {
-        terminal.problem("note: " + DatabaseHint.TEXT);
+      if (isRdb() && DatabaseHint.lacksRedisPrefix(prefix)) {
+        terminal.printErr("note: " + DatabaseHint.TEXT);
       }
     }
   }
@@ -152,30 +152,30 @@ public final class ExportCommand implements Callable<Integer> {
           "--redis takes no --format and no PREFIX.",
           "Choose keys with --prefix, and a database with /N at the end of the URL.");
     }
-    String given = redis.from();
-    OwnRedisPort port =
-        new OwnRedisPort(
-            given == null ? RedisPortUrl.of(options, "--from") : given,
+    String explicitUrl = redis.from();
+    FlotillaRedisPort port =
+        new FlotillaRedisPort(
+            explicitUrl == null ? RedisPortUrl.of(options, "--from") : explicitUrl,
             options::sslContext,
             options.token());
     try (ExchangeConnection exchange = options.exchange()) {
       // Bypass the Redis port only without --from, because that option may name another cluster's
       // port.
-      if (given == null) {
+      if (explicitUrl == null) {
         redis.useDirectReads(new DirectReads(exchange));
       }
       int exitCode =
           redis.run(
               port,
               scope ->
-                  new OwnChanges(
+                  new FlotillaChanges(
                       exchange::position, exchange::watch, exchange.watchesExpiry(), scope),
               terminal,
               options.json(),
               StopSignals::install);
-      CopyWarnings leftOut = new CopyWarnings(options.client());
-      leftOut.keysOutsideRedis().ifPresent(terminal::problem);
-      leftOut.etcdKeys().ifPresent(terminal::problem);
+      CopyWarnings warnings = new CopyWarnings(options.client());
+      warnings.nonRedisKeysWarning().ifPresent(terminal::printErr);
+      warnings.etcdKeysWarning().ifPresent(terminal::printErr);
       return exitCode;
     }
   }

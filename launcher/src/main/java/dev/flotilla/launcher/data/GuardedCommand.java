@@ -4,7 +4,7 @@ import dev.flotilla.client.Lock;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.guard.GuardProcess;
-import dev.flotilla.launcher.guard.GuardProcess.End;
+import dev.flotilla.launcher.guard.GuardProcess.Outcome;
 import dev.flotilla.launcher.terminal.StopSignals;
 import dev.flotilla.launcher.terminal.Terminal;
 import java.io.IOException;
@@ -28,7 +28,7 @@ final class GuardedCommand {
   private static final long POLL_MILLIS = 50;
 
   /** How long a second Ctrl-C may take to kill the program and release the lock. */
-  private static final long HALT_MILLIS = 2_000;
+  private static final long HALT_TIMEOUT_MILLIS = 2_000;
 
   private final List<String> command;
   private volatile boolean halting;
@@ -38,7 +38,7 @@ final class GuardedCommand {
    *
    * @param token the fencing token
    */
-  record Held(
+  record HeldLock(
       long token, Supplier<Duration> timeLeft, CompletableFuture<Void> lost, Runnable release) {}
 
   /**
@@ -55,10 +55,11 @@ final class GuardedCommand {
    * Acquires the lock, runs the program and releases the lock. If a signal interrupts the wait, the
    * caller must close its client to leave the lock's wait queue.
    *
-   * @param state the text to print with the fencing token if there is no program
+   * @param acquiredMessage the text to print with the fencing token if there is no program
    * @return the exit code, or empty if the lock was not acquired in time
    */
-  OptionalInt runHolding(Supplier<Optional<Lock>> acquire, Terminal terminal, String state)
+  OptionalInt runWithLock(
+      Supplier<Optional<Lock>> acquire, Terminal terminal, String acquiredMessage)
       throws InterruptedException {
     StopSignals signals = StopSignals.install();
     CompletableFuture<Optional<Lock>> acquired =
@@ -66,21 +67,21 @@ final class GuardedCommand {
     if (signals.awaitOr(acquired.exceptionally(_ -> Optional.empty()))) {
       return OptionalInt.of(signals.exitCode());
     }
-    Optional<Lock> taken;
+    Optional<Lock> result;
     try {
-      taken = acquired.join();
+      result = acquired.join();
     } catch (CompletionException e) {
       throw e.getCause() instanceof RuntimeException cause ? cause : e;
     }
-    if (taken.isEmpty()) {
+    if (result.isEmpty()) {
       return OptionalInt.empty();
     }
-    try (Lock lock = taken.get()) {
+    try (Lock lock = result.get()) {
       if (command.isEmpty()) {
-        terminal.line(state + ", token " + lock.token());
+        terminal.line(acquiredMessage + ", token " + lock.token());
       }
       return OptionalInt.of(
-          run(new Held(lock.token(), lock::timeLeft, lock.ended(), lock::close), signals));
+          run(new HeldLock(lock.token(), lock::timeLeft, lock.ended(), lock::close), signals));
     }
   }
 
@@ -89,16 +90,16 @@ final class GuardedCommand {
    *
    * @throws CommandFailure if the program does not start, or the lock is lost
    */
-  int run(Held held, StopSignals signals) throws InterruptedException {
+  int run(HeldLock lock, StopSignals signals) throws InterruptedException {
     if (command.isEmpty()) {
-      if (!signals.awaitOr(held.lost())) {
-        throw lost("");
+      if (!signals.awaitOr(lock.lost())) {
+        throw lockLost("");
       }
       return ExitCode.DONE;
     }
     GuardProcess guard;
     try {
-      guard = GuardProcess.start(command, held.token());
+      guard = GuardProcess.start(command, lock.token());
     } catch (IOException e) {
       if (signals.isRequested()) {
         return signals.exitCode(); // Ctrl-C has also terminated the guard.
@@ -106,35 +107,35 @@ final class GuardedCommand {
       throw CommandFailure.failed(
           "The command does not start, because its guard does not: " + e, "", e);
     }
-    signals.beforeHalt(() -> halt(guard, held));
-    End end = await(guard, held, signals);
+    signals.beforeHalt(() -> halt(guard, lock));
+    Outcome outcome = await(guard, lock, signals);
     if (halting) {
       return ExitCode.INTERRUPTED;
     }
-    return switch (end) {
-      case End.Exited exited when !held.lost().isDone() -> exited.code();
-      case End.Exited _, End.Expired _ ->
-          throw lost("The command was ended, because another process may hold it now.");
-      case End.Failed failed -> throw CommandFailure.failed(failed.message(), "");
+    return switch (outcome) {
+      case Outcome.Exited exited when !lock.lost().isDone() -> exited.code();
+      case Outcome.Exited _, Outcome.Expired _ ->
+          throw lockLost("The command was ended, because another process may hold it now.");
+      case Outcome.Failed failed -> throw CommandFailure.failed(failed.message(), "");
     };
   }
 
-  private static End await(GuardProcess guard, Held held, StopSignals signals)
+  private static Outcome await(GuardProcess guard, HeldLock lock, StopSignals signals)
       throws InterruptedException {
-    CompletableFuture<End> end = guard.end();
+    CompletableFuture<Outcome> outcome = guard.outcome();
     boolean stopped = false;
     boolean killed = false;
     while (true) {
-      if (held.lost().isDone() && !killed) {
+      if (lock.lost().isDone() && !killed) {
         guard.kill();
         killed = true;
       } else if (signals.isRequested() && !stopped) {
         guard.stop();
         stopped = true;
       }
-      guard.extend(held.timeLeft());
+      guard.extendDeadline(lock.timeLeft());
       try {
-        return end.get(POLL_MILLIS, TimeUnit.MILLISECONDS);
+        return outcome.get(POLL_MILLIS, TimeUnit.MILLISECONDS);
       } catch (TimeoutException e) {
         // The program is still running.
       } catch (ExecutionException e) {
@@ -143,17 +144,17 @@ final class GuardedCommand {
     }
   }
 
-  private void halt(GuardProcess guard, Held held) {
+  private void halt(GuardProcess guard, HeldLock lock) {
     halting = true;
     guard.kill();
     guard
-        .end()
-        .thenRunAsync(held.release(), Thread::startVirtualThread)
-        .completeOnTimeout(null, HALT_MILLIS, TimeUnit.MILLISECONDS)
+        .outcome()
+        .thenRunAsync(lock.release(), Thread::startVirtualThread)
+        .completeOnTimeout(null, HALT_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
         .join();
   }
 
-  private static CommandFailure lost(String advice) {
+  private static CommandFailure lockLost(String advice) {
     return CommandFailure.failed(
         "The lock or leadership was lost: its lease was not renewed in time, or was taken away.",
         advice);

@@ -8,7 +8,7 @@ import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.migration.CopyOptions;
 import dev.flotilla.launcher.migration.EtcdImport;
-import dev.flotilla.launcher.migration.OwnRedisPort;
+import dev.flotilla.launcher.migration.FlotillaRedisPort;
 import dev.flotilla.launcher.migration.RedisImport;
 import dev.flotilla.launcher.options.ClusterOption;
 import dev.flotilla.launcher.terminal.StopSignals;
@@ -114,27 +114,27 @@ public final class ImportCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    if (redis.isGiven()) {
+    if (redis.isAnySet()) {
       return copyRedis();
     }
-    if (etcd == null && copy.isGiven()) {
+    if (etcd == null && copy.isAnySet()) {
       throw CommandFailure.usage("--to, --prefix, --once and --prune need --etcd or --redis.", "");
     }
-    return etcd == null ? readFile() : copyEtcd(etcd);
+    return etcd == null ? importFile() : copyEtcd(etcd);
   }
 
-  private int readFile() throws IOException, InterruptedException {
+  private int importFile() throws IOException, InterruptedException {
     try (FlotillaClient client = options.connect();
         ExchangeConnection exchange = options.exchange();
         InputFile input = InputFile.open(file, ValueInput::standardInput, !partial);
         LineWarnings warnings = LineWarnings.onStandardError(terminal, options)) {
-      terminal.whenInterrupted("Some keys may be written. The same command may run again.");
+      terminal.setInterruptNotice("Some keys may be written. The same command may run again.");
       boolean isRdb = input.isRdb();
       CopyReport report =
           new CopyReport(
               "not imported",
               line ->
-                  terminal.problem(
+                  terminal.printErr(
                       options.json() && !isRdb ? Json.text(Json.object("warning", line)) : line));
       KeySource source;
       if (isRdb) {
@@ -144,10 +144,10 @@ public final class ImportCommand implements Callable<Integer> {
         JsonSource.check(input, options.progress(terminal, "checked"));
         source = new JsonSource(input, partial, System::currentTimeMillis, report, warnings::add);
       }
-      StoreTarget target = storeTarget(options.bulk(client), exchange.level(), report);
+      StoreTarget target = storeTarget(options.bulkConnection(client), exchange.level(), report);
       Copier.copy(
           source,
-          new CopyWarnings(options.client()).watchingQuotas(target, report),
+          new CopyWarnings(options.client()).withQuotaCheck(target, report),
           options.progress(terminal, "imported"));
       Map<String, @Nullable Object> counts =
           Json.object(
@@ -164,8 +164,8 @@ public final class ImportCommand implements Callable<Integer> {
     if (file != null || ifAbsent || partial) {
       throw CommandFailure.usage("--etcd takes no file, --if-absent or --partial.", "");
     }
-    String given = copy.to();
-    URI to = ClusterOption.parse(given == null ? defaultTarget() : given);
+    String explicitUrl = copy.to();
+    URI to = ClusterOption.parseUrl(explicitUrl == null ? defaultEtcdUrl() : explicitUrl);
     SslContext tls = "https".equals(to.getScheme()) ? options.grpcContext() : null;
     from.run(copy, new EtcdImport.Target(to, tls, options.token()), terminal, options.json());
     return ExitCode.DONE;
@@ -178,17 +178,17 @@ public final class ImportCommand implements Callable<Integer> {
     if (file != null || ifAbsent || partial || etcd != null) {
       throw CommandFailure.usage("--redis takes no file, --if-absent, --partial or --etcd.", "");
     }
-    String given = copy.to();
-    OwnRedisPort target =
-        new OwnRedisPort(
-            given == null ? RedisPortUrl.of(options, "--to") : given,
+    String explicitUrl = copy.to();
+    FlotillaRedisPort target =
+        new FlotillaRedisPort(
+            explicitUrl == null ? RedisPortUrl.of(options, "--to") : explicitUrl,
             options::sslContext,
             options.token());
     try (ExchangeConnection exchange = options.exchange()) {
       // Bypass the Redis port only without --to, because that option may name another cluster's
       // port.
-      if (given == null) {
-        new CopyWarnings(options.client()).quotasWithinDatabases().forEach(terminal::problem);
+      if (explicitUrl == null) {
+        new CopyWarnings(options.client()).redisQuotaWarnings().forEach(terminal::printErr);
         redis.useDirectAccess(
             new DirectWrites(report -> storeTarget(exchange, exchange.level(), report)),
             new DirectReads(exchange));
@@ -197,10 +197,10 @@ public final class ImportCommand implements Callable<Integer> {
     }
   }
 
-  private StoreTarget storeTarget(StoreConnection cluster, int level, CopyReport report) {
+  private StoreTarget storeTarget(StoreConnection cluster, int featureLevel, CopyReport report) {
     return new StoreTarget(
         cluster,
-        level,
+        featureLevel,
         ifAbsent,
         System::currentTimeMillis,
         new SplittableRandom(new SecureRandom().nextLong()),
@@ -208,7 +208,7 @@ public final class ImportCommand implements Callable<Integer> {
         report);
   }
 
-  private String defaultTarget() {
+  private String defaultEtcdUrl() {
     Optional<URI> balancer = options.cluster().balancer();
     if (balancer.isPresent()) {
       return balancer.get().getScheme()
@@ -218,10 +218,10 @@ public final class ImportCommand implements Callable<Integer> {
           + EtcdImport.DEFAULT_PORT;
     }
     ClusterConfig config = options.cluster().config();
-    String ours = options.addressOf(BalancerSummary::etcd).orElse(null);
-    if (ours == null) {
+    String etcdAddress = options.addressOf(BalancerSummary::etcd).orElse(null);
+    if (etcdAddress == null) {
       throw CommandFailure.failed("This cluster has no port for etcd's clients.", "");
     }
-    return config.scheme() + ours;
+    return config.scheme() + etcdAddress;
   }
 }

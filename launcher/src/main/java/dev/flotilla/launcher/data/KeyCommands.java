@@ -58,8 +58,8 @@ public interface KeyCommands {
           boolean raw,
       @Parameters(paramLabel = "KEY", description = "The key.") String key) {
     HttpApi balancer = options.client();
-    Response answer = balancer.send("GET", keyPath(key, "consistency", consistency));
-    if (answer.isAbsent()) {
+    Response response = balancer.send("GET", keyPath(key, "consistency", consistency));
+    if (response.isAbsent()) {
       Optional<String> hint = KeyspaceHint.of(balancer, key);
       // This hint costs a key scan, so skip it when the caller is a script.
       if (hint.isEmpty() && terminal().isInteractive() && !options.json()) {
@@ -67,13 +67,13 @@ public interface KeyCommands {
       }
       throw CommandFailure.notFound("There is no key " + key + ".", hint.orElse(""));
     }
-    answer.orFail(key);
+    response.orFail(key);
     if (options.json()) {
-      terminal().line(Json.text(document(key, answer)));
+      terminal().line(Json.text(document(key, response)));
       return ExitCode.DONE;
     }
     PrintStream out = terminal().out();
-    out.write(answer.body(), 0, answer.body().length);
+    out.write(response.body(), 0, response.body().length);
     out.print(raw ? "" : System.lineSeparator());
     out.flush();
     return ExitCode.DONE;
@@ -83,16 +83,23 @@ public interface KeyCommands {
    * Builds the JSON output of a read. The value is given as text if it is UTF-8, and otherwise in
    * Base64 under a different field name.
    */
-  private static Map<String, @Nullable Object> document(String key, Response answer) {
-    Optional<String> text = OneLine.utf8(answer.body());
+  private static Map<String, @Nullable Object> document(String key, Response response) {
+    Optional<String> text = OneLine.utf8(response.body());
     String name = text.isPresent() ? "value" : "valueBase64";
-    String value = text.orElseGet(() -> Base64.getEncoder().encodeToString(answer.body()));
+    String value = text.orElseGet(() -> Base64.getEncoder().encodeToString(response.body()));
     Map<String, @Nullable Object> document =
         new LinkedHashMap<>(
             Json.object(
-                "key", key, name, value, "revision", answer.revision(), "group", answer.group()));
-    if (!answer.changeRevision().isEmpty()) { // Balancers of release 0.3 omit this header.
-      document.put("changeRevision", answer.changeRevision());
+                "key",
+                key,
+                name,
+                value,
+                "revision",
+                response.revision(),
+                "group",
+                response.group()));
+    if (!response.changeRevision().isEmpty()) { // Balancers of release 0.3 omit this header.
+      document.put("changeRevision", response.changeRevision());
     }
     return document;
   }
@@ -133,35 +140,38 @@ public interface KeyCommands {
       throw CommandFailure.usage("--if-absent and --if-revision exclude each other.", "");
     }
     byte[] bytes = ValueInput.bytes(value);
-    String path = keyPath(key, "ttl", ttl(ttl));
-    return written(
-        options, key, options.client().send("PUT", path, condition(ifAbsent, revision), bytes));
+    String path = keyPath(key, "ttl", validateTtl(ttl));
+    return printWriteResult(
+        options,
+        key,
+        options.client().send("PUT", path, preconditionHeaders(ifAbsent, revision), bytes));
   }
 
   /**
    * Rejects an empty {@code --ttl}, so that an unset shell variable cannot create a key that never
    * expires.
    */
-  private static @Nullable String ttl(@Nullable String given) {
-    if (given != null && given.isEmpty()) {
+  private static @Nullable String validateTtl(@Nullable String ttl) {
+    if (ttl != null && ttl.isEmpty()) {
       throw CommandFailure.usage("--ttl is empty; expected a duration such as 30s or 5m.", "");
     }
-    return given;
+    return ttl;
   }
 
   /**
    * Returns the precondition headers for a write that requires an absent key, a specific revision,
    * or neither.
    */
-  private static Map<String, String> condition(boolean absent, @Nullable String revision) {
+  private static Map<String, String> preconditionHeaders(
+      boolean absent, @Nullable String revision) {
     if (revision != null) {
       return Map.of("If-Match", "\"" + revision.replace("\"", "") + "\"");
     }
     return absent ? Map.of("If-None-Match", "*") : Map.of();
   }
 
-  private int written(ClientOptions options, String key, Response written) {
-    boolean created = written.orFail(key).status() == 201;
+  private int printWriteResult(ClientOptions options, String key, Response response) {
+    boolean created = response.orFail(key).status() == 201;
     options.print(
         terminal(),
         Json.object(
@@ -170,10 +180,10 @@ public interface KeyCommands {
             "created",
             created,
             "revision",
-            written.revision(),
+            response.revision(),
             "group",
-            written.group()),
-        (created ? "created" : "replaced") + ", revision " + written.revision());
+            response.group()),
+        (created ? "created" : "replaced") + ", revision " + response.revision());
     return ExitCode.DONE;
   }
 
@@ -210,16 +220,17 @@ public interface KeyCommands {
     if (key == null) {
       throw CommandFailure.usage("Which key? KEY is missing.", "As in: flotilla delete greeting");
     }
-    Map<String, String> condition = condition(false, revision);
-    Response answer = options.client().send("DELETE", keyPath(key), condition, HttpApi.EMPTY_BODY);
+    Map<String, String> condition = preconditionHeaders(false, revision);
+    Response response =
+        options.client().send("DELETE", keyPath(key), condition, HttpApi.EMPTY_BODY);
     Optional<String> hint = PatternHint.of(key);
-    if (answer.isAbsent() && hint.isPresent()) {
+    if (response.isAbsent() && hint.isPresent()) {
       throw CommandFailure.notFound(
           "There is no key " + key + ".", hint.get() + " See flotilla delete --prefix.");
     }
-    var _ = answer.orFail(key);
+    var _ = response.orFail(key);
     options.print(
-        terminal(), Json.object("key", key, "deleted", true, "group", answer.group()), "deleted");
+        terminal(), Json.object("key", key, "deleted", true, "group", response.group()), "deleted");
     return ExitCode.DONE;
   }
 
@@ -234,7 +245,8 @@ public interface KeyCommands {
           all ? "--all takes no KEY." : "The prefix is empty.",
           "For some keys: flotilla delete --prefix PREFIX. For every key: flotilla delete --all");
     }
-    terminal().whenInterrupted("Some keys may be deleted. Repeat the command to delete the rest.");
+    terminal()
+        .setInterruptNotice("Some keys may be deleted. Repeat the command to delete the rest.");
     long deleted = PrefixDelete.run(options.client(), prefix);
     options.print(
         terminal(),
@@ -281,7 +293,7 @@ public interface KeyCommands {
               defaultValue = "1",
               description = "What to add; may be negative. Default: 1.")
           long by) {
-    String path = keyPath(key, "add", by, "min", min, "max", max, "ttl", ttl(ttl));
+    String path = keyPath(key, "add", by, "min", min, "max", max, "ttl", validateTtl(ttl));
     Response added = options.client().send("POST", path).orFail(key);
     String sum = new String(added.body(), StandardCharsets.US_ASCII);
     options.print(
@@ -359,15 +371,19 @@ public interface KeyCommands {
     HttpApi api = options.client();
     String revision = absent ? null : revisionWithValue(api, key, second);
     Response response =
-        api.send("PUT", keyPath(key, "ttl", ttl(ttl)), condition(absent, revision), value);
+        api.send(
+            "PUT",
+            keyPath(key, "ttl", validateTtl(ttl)),
+            preconditionHeaders(absent, revision),
+            value);
     if (response.status() == 412) {
-      throw differs(
+      throw compareFailed(
           key,
           absent
               ? "There is a key " + key + " already"
               : key + " had the expected value at revision " + revision + " and was changed since");
     }
-    return written(options, key, response);
+    return printWriteResult(options, key, response);
   }
 
   /**
@@ -376,19 +392,19 @@ public interface KeyCommands {
    * @throws CommandFailure unless the key has the expected value
    */
   private static String revisionWithValue(HttpApi api, String key, String expected) {
-    Response seen = api.send("GET", keyPath(key));
-    if (seen.isAbsent()) {
+    Response current = api.send("GET", keyPath(key));
+    if (current.isAbsent()) {
       throw CommandFailure.notFound(
           "There is no key " + key + ".", "To create it: flotilla cas --absent KEY NEW");
     }
-    if (!Arrays.equals(seen.orFail(key).body(), expected.getBytes(StandardCharsets.UTF_8))) {
-      throw differs(
-          key, "The value of " + key + " is another one (revision " + seen.revision() + ")");
+    if (!Arrays.equals(current.orFail(key).body(), expected.getBytes(StandardCharsets.UTF_8))) {
+      throw compareFailed(
+          key, "The value of " + key + " is another one (revision " + current.revision() + ")");
     }
-    return seen.revision();
+    return current.revision();
   }
 
-  private static CommandFailure differs(String key, String message) {
+  private static CommandFailure compareFailed(String key, String message) {
     return new CommandFailure(
         ExitCode.COMPARE_FAILED,
         message + "; it was left as it is.",

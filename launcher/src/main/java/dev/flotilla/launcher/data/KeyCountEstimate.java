@@ -12,12 +12,12 @@ import tools.jackson.databind.JsonNode;
  * starts only after many calls, so short exports never trigger it; until then the estimate is 0.
  */
 final class KeyCountEstimate implements LongSupplier {
-  private static final int CALLS_BEFORE_ASKING = 20_000;
+  private static final int SAMPLING_THRESHOLD = 20_000;
 
   private final HttpApi balancer;
   private final String prefix;
   private long calls;
-  private volatile long keys;
+  private volatile long estimate;
 
   KeyCountEstimate(HttpApi balancer, String prefix) {
     this.balancer = balancer;
@@ -26,15 +26,15 @@ final class KeyCountEstimate implements LongSupplier {
 
   @Override
   public long getAsLong() {
-    if (++calls == CALLS_BEFORE_ASKING) {
+    if (++calls == SAMPLING_THRESHOLD) {
       Thread.ofPlatform().daemon().name("key-count").start(this::count);
     }
-    return keys;
+    return estimate;
   }
 
   private void count() {
     try {
-      keys =
+      estimate =
           balancer
               .getWithProgress(
                   "/api/sizes" + HttpApi.query("prefix", prefix, "progress", true),
@@ -47,11 +47,11 @@ final class KeyCountEstimate implements LongSupplier {
     }
   }
 
-  private void extrapolate(JsonNode sums) {
-    double share = sums.path("progress").asDouble(0);
-    long counted = sums.path("keys").asLong(0);
-    if (share > 0 && counted >= CALLS_BEFORE_ASKING) {
-      keys = (long) (counted / share);
+  private void extrapolate(JsonNode partialCount) {
+    double fractionDone = partialCount.path("progress").asDouble(0);
+    long counted = partialCount.path("keys").asLong(0);
+    if (fractionDone > 0 && counted >= SAMPLING_THRESHOLD) {
+      estimate = (long) (counted / fractionDone);
       throw new CancellationException();
     }
   }

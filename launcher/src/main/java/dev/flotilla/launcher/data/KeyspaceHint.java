@@ -16,7 +16,7 @@ final class KeyspaceHint {
    * The timeout of the lookup. The command already has its result, and must not be delayed by a
    * leaderless etcd keyspace.
    */
-  private static final Duration PATIENCE = Duration.ofSeconds(1);
+  private static final Duration TIMEOUT = Duration.ofSeconds(1);
 
   private KeyspaceHint() {}
 
@@ -30,7 +30,7 @@ final class KeyspaceHint {
       // A key sorts before all longer keys that begin with it, so the first match is sufficient.
       first =
           balancer
-              .within(PATIENCE)
+              .withMaxTimeout(TIMEOUT)
               .get("/api/keyspace/keys" + HttpApi.query("prefix", key, "limit", 1))
               .at("/keys/0/keyBase64")
               .asString("");

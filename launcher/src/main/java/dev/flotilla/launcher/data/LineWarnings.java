@@ -21,7 +21,7 @@ final class LineWarnings implements AutoCloseable {
 
   static LineWarnings onStandardError(Terminal terminal, ClientOptions options) {
     return new LineWarnings(text ->
-        terminal.problem(
+        terminal.printErr(
             options.json() ? Json.text(Json.object("warning", text)) : "warning: " + text));
   }
 
@@ -33,10 +33,11 @@ final class LineWarnings implements AutoCloseable {
 
   @Override
   public void close() {
-    long more = count - MAX_PRINTED;
-    if (more > 0) {
+    long suppressed = count - MAX_PRINTED;
+    if (suppressed > 0) {
       print.accept(
-          "%,d more %s such a warning.".formatted(more, more == 1 ? "line has" : "lines have"));
+          "%,d more %s such a warning."
+              .formatted(suppressed, suppressed == 1 ? "line has" : "lines have"));
     }
   }
 }

@@ -4,7 +4,7 @@ import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.Keyspace;
 import dev.flotilla.launcher.connect.ClientOptions;
 import dev.flotilla.launcher.exit.ExitCode;
-import dev.flotilla.launcher.options.FlagValues;
+import dev.flotilla.launcher.options.OptionConverters;
 import dev.flotilla.launcher.terminal.Terminal;
 import java.time.Duration;
 import java.util.List;
@@ -41,7 +41,7 @@ public final class LockCommand implements Callable<Integer> {
   @Option(
       names = "--wait",
       paramLabel = "TIME",
-      converter = FlagValues.Wait.class,
+      converter = OptionConverters.Timeout.class,
       description = "How long to wait for the lock, as in 30s. Default: as long as it takes.")
   private @Nullable Duration timeout;
 
@@ -67,7 +67,7 @@ public final class LockCommand implements Callable<Integer> {
       Keyspace keyspace = client.keyspace();
       OptionalInt exit =
           new GuardedCommand(command)
-              .runHolding(
+              .runWithLock(
                   () ->
                       timeout == null
                           ? Optional.of(keyspace.lock(name))
@@ -75,7 +75,7 @@ public final class LockCommand implements Callable<Integer> {
                   terminal,
                   "held");
       if (exit.isEmpty()) {
-        terminal.problem("error: Others hold " + name + ".");
+        terminal.printErr("error: Others hold " + name + ".");
       }
       return exit.orElse(ExitCode.COMPARE_FAILED);
     }

@@ -15,66 +15,66 @@ import org.jspecify.annotations.Nullable;
  * operations that follow.
  */
 final class OperationReader {
-  private static final Pattern BEGINS_VALUE = Pattern.compile("\\s*(\\{|\\[\\s*(\\{|$))");
+  private static final Pattern JSON_START = Pattern.compile("\\s*(\\{|\\[\\s*(\\{|$))");
 
   private final TextLines input;
-  private final BatchLine.Form form;
-  private final Deque<BatchLine> ready = new ArrayDeque<>();
+  private final BatchLine.Syntax syntax;
+  private final Deque<BatchLine> parsed = new ArrayDeque<>();
 
   /**
    * A line that was read ahead and turned out to begin the next JSON value, or null if there is
    * none.
    */
-  private @Nullable String held;
+  private @Nullable String lookahead;
 
-  OperationReader(InputStream in, BatchLine.Form form) throws IOException {
+  OperationReader(InputStream in, BatchLine.Syntax syntax) throws IOException {
     this.input = new TextLines(in, BatchLine.MAX_BYTES);
-    this.form = form;
+    this.syntax = syntax;
   }
 
   /** Returns the next operation, which may be invalid, or empty at the end of the input. */
   Optional<BatchLine> next() throws IOException {
-    while (ready.isEmpty()) {
+    while (parsed.isEmpty()) {
       try {
-        Optional<String> line = held == null ? input.next() : Optional.of(held);
-        held = null;
+        Optional<String> line = lookahead == null ? input.next() : Optional.of(lookahead);
+        lookahead = null;
         if (line.isEmpty()) {
           return Optional.empty();
         }
-        long number = input.number();
-        String text = form == BatchLine.Form.TEXT ? line.get() : wholeValue(line.get());
-        ready.addAll(BatchLine.parse(number, text, form));
+        long number = input.lineNumber();
+        String text = syntax == BatchLine.Syntax.TEXT ? line.get() : readJsonValue(line.get());
+        parsed.addAll(BatchLine.parse(number, text, syntax));
       } catch (TextLines.BadLineException e) {
-        ready.add(BatchLine.refused(input.number(), "It " + e.problem() + "."));
+        parsed.add(BatchLine.invalid(input.lineNumber(), "It " + e.problem() + "."));
       }
     }
-    return Optional.of(ready.remove());
+    return Optional.of(parsed.remove());
   }
 
   /**
    * Returns the given line joined with the following lines, up to the line that closes all open
    * brackets.
    */
-  private String wholeValue(String first) throws IOException {
-    if (!BEGINS_VALUE.matcher(first).lookingAt()) {
+  private String readJsonValue(String first) throws IOException {
+    if (!JSON_START.matcher(first).lookingAt()) {
       return first;
     }
-    long number = input.number();
-    StringBuilder open = new StringBuilder();
-    followBrackets(first, open);
-    if (open.isEmpty()) {
+    long number = input.lineNumber();
+    StringBuilder openBrackets = new StringBuilder();
+    trackBrackets(first, openBrackets);
+    if (openBrackets.isEmpty()) {
       return first;
     }
     StringBuilder text = new StringBuilder(first);
-    while (!open.isEmpty()) {
-      String line = nextWithin(open);
+    while (!openBrackets.isEmpty()) {
+      String line = readContinuation(openBrackets);
       if (line == null) {
         break;
       }
       // Skipped lines get a line break too, to keep the parser's line numbers correct.
       text.append('\n');
       if (!BatchLine.isSkipped(line)) {
-        followBrackets(line, open);
+        trackBrackets(line, openBrackets);
         text.append(line);
       }
       if (text.length() > BatchLine.MAX_BYTES) {
@@ -91,26 +91,26 @@ final class OperationReader {
    * contain no nested objects, so outside an array, a line that opens an object starts the next
    * operation.
    */
-  private @Nullable String nextWithin(StringBuilder open) throws IOException {
+  private @Nullable String readContinuation(StringBuilder openBrackets) throws IOException {
     String line;
     try {
       line = input.next().orElse(null);
     } catch (TextLines.BadLineException e) {
-      if (open.indexOf("[") < 0) {
+      if (openBrackets.indexOf("[") < 0) {
         throw e;
       }
       // Abort, because the array's remaining elements must not run as independent operations.
       throw new IOException(e.getMessage(), e);
     }
-    if (line != null && open.indexOf("[") < 0 && line.stripLeading().startsWith("{")) {
-      held = line;
+    if (line != null && openBrackets.indexOf("[") < 0 && line.stripLeading().startsWith("{")) {
+      lookahead = line;
       return null;
     }
     return line;
   }
 
   /** Updates the stack of open brackets for one line. A JSON string never spans lines. */
-  private static void followBrackets(String line, StringBuilder open) {
+  private static void trackBrackets(String line, StringBuilder openBrackets) {
     boolean inString = false;
     boolean escaped = false;
     for (int i = 0; i < line.length(); i++) {
@@ -121,9 +121,9 @@ final class OperationReader {
       } else if (c == '"') {
         inString = true;
       } else if (c == '{' || c == '[') {
-        open.append(c);
-      } else if ((c == '}' || c == ']') && !open.isEmpty()) {
-        open.setLength(open.length() - 1);
+        openBrackets.append(c);
+      } else if ((c == '}' || c == ']') && !openBrackets.isEmpty()) {
+        openBrackets.setLength(openBrackets.length() - 1);
       }
     }
   }

@@ -23,17 +23,17 @@ final class PatternHint {
     if (!wildcard.find()) {
       return Optional.empty();
     }
-    String fact = text + " is plain text, not a pattern.";
+    String explanation = text + " is plain text, not a pattern.";
     return Optional.of(
         OneLine.printable(
             wildcard.start() == 0
-                ? fact + " Keys are selected only by how they begin."
-                : fact + " Try the prefix " + text.substring(0, wildcard.start()) + "."));
+                ? explanation + " Keys are selected only by how they begin."
+                : explanation + " Try the prefix " + text.substring(0, wildcard.start()) + "."));
   }
 
   static void print(String prefix, Terminal terminal, ClientOptions options) {
     of(prefix)
         .map(hint -> options.json() ? Json.text(Json.object("note", hint)) : "note: " + hint)
-        .ifPresent(terminal::problem);
+        .ifPresent(terminal::printErr);
   }
 }

@@ -20,14 +20,14 @@ final class PrefixDelete {
     long deleted = 0;
     String cursor = "";
     do {
-      JsonNode step = step(api, prefix, cursor, deleted);
-      deleted += step.path("deleted").asLong();
-      cursor = step.path("cursor").isString() ? step.path("cursor").asString() : "";
+      JsonNode page = deletePage(api, prefix, cursor, deleted);
+      deleted += page.path("deleted").asLong();
+      cursor = page.path("cursor").isString() ? page.path("cursor").asString() : "";
     } while (!cursor.isEmpty());
     return deleted;
   }
 
-  private static JsonNode step(HttpApi api, String prefix, String cursor, long deleted) {
+  private static JsonNode deletePage(HttpApi api, String prefix, String cursor, long deleted) {
     String query =
         HttpApi.query(
             "prefix",
@@ -39,12 +39,12 @@ final class PrefixDelete {
             "cursor",
             cursor);
     try {
-      JsonNode step = api.send("DELETE", "/v1/kv" + query).orFail("").document();
-      if (!step.path("deleted").isIntegralNumber()) {
+      JsonNode page = api.send("DELETE", "/v1/kv" + query).orFail("").document();
+      if (!page.path("deleted").isIntegralNumber()) {
         throw CommandFailure.failed(
             "The answer is not a count of keys.", "Check the URL of the balancer.");
       }
-      return step;
+      return page;
     } catch (CommandFailure e) {
       if (deleted == 0) {
         throw e;

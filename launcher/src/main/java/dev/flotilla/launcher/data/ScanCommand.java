@@ -46,7 +46,7 @@ public final class ScanCommand implements Callable<Integer> {
    * The balancer's maximum page size, which is also the number of rows that are formatted as one
    * table.
    */
-  private static final int PAGE = 1_000;
+  private static final int PAGE_SIZE = 1_000;
 
   @Mixin private ClientOptions options = new ClientOptions();
 
@@ -54,7 +54,7 @@ public final class ScanCommand implements Callable<Integer> {
       names = "--limit",
       paramLabel = "N",
       description = "How many keys to list at most. Default: 1000.")
-  private long limit = PAGE;
+  private long limit = PAGE_SIZE;
 
   @Option(names = "--from", paramLabel = "KEY", description = "The first key to list.")
   private String from = "";
@@ -107,10 +107,10 @@ public final class ScanCommand implements Callable<Integer> {
     while (true) {
       // Request one key more than will be printed, because a cursor does not prove that another key
       // follows.
-      int wanted = (int) Math.min(PAGE - 1, limit - printed) + 1;
+      int pageLimit = (int) Math.min(PAGE_SIZE - 1, limit - printed) + 1;
       String query =
           HttpApi.query(
-              "prefix", prefix, "start", from, "end", to, "values", values, "limit", wanted,
+              "prefix", prefix, "start", from, "end", to, "values", values, "limit", pageLimit,
               "cursor", cursor);
       JsonNode page = api.get("/v1/kv" + query);
       if (!page.path("keys").isArray()) {
@@ -141,16 +141,16 @@ public final class ScanCommand implements Callable<Integer> {
     if (options.json()) {
       terminal.line(Json.text(document(key)));
     } else if (keysOnly) {
-      terminal.line(shown(key));
+      terminal.line(displayName(key));
     } else {
       rows.add(key);
-      if (rows.size() == PAGE) {
+      if (rows.size() == PAGE_SIZE) {
         printRows();
       }
     }
   }
 
-  private static String shown(JsonNode key) {
+  private static String displayName(JsonNode key) {
     return OneLine.of(key.path("key").asString(null), key.path("key_base64").asString(null));
   }
 
@@ -189,7 +189,7 @@ public final class ScanCommand implements Callable<Integer> {
     for (JsonNode key : rows) {
       long expires = key.path("expires_at_millis").asLong(0);
       table.row(
-          shown(key),
+          displayName(key),
           key.path("revision").asLong(0),
           key.has("type")
               ? (key.path("type").asString("") + " " + key.path("bytes").asString("")).strip()
@@ -203,9 +203,9 @@ public final class ScanCommand implements Callable<Integer> {
 
   private void printTruncationNote() {
     if (options.json()) {
-      terminal.problem(Json.text(Json.object("note", "more keys follow", "limit", limit)));
+      terminal.printErr(Json.text(Json.object("note", "more keys follow", "limit", limit)));
     } else {
-      terminal.problem(
+      terminal.printErr(
           "note: these are the first "
               + limit
               + " keys; more follow. A larger --limit lists them, a longer PREFIX leaves some"

@@ -86,12 +86,12 @@ public final class TxnCommand implements Callable<Integer> {
     HttpApi api = options.client();
     List<BatchLine> lines;
     try (InputStream in = ValueInput.open(file, standardInput)) {
-      lines = read(new OperationReader(in, BatchLine.Form.TRANSACTION));
+      lines = read(new OperationReader(in, BatchLine.Syntax.TRANSACTION));
     } catch (IOException e) {
       throw CommandFailure.failed(
           "The input cannot be read: " + e.getMessage() + ".", "Nothing was sent.", e);
     }
-    terminal.whenInterrupted("Either all of the transaction takes effect, or none of it.");
+    terminal.setInterruptNotice("Either all of the transaction takes effect, or none of it.");
     HttpApi.Response response =
         api.transaction(
             lines.stream()
@@ -99,9 +99,9 @@ public final class TxnCommand implements Callable<Integer> {
                 .collect(Collectors.joining(",", "{\"ops\":[", "]}")),
             id);
     ObjectNode document = response.document();
-    int failed = document.path("op").asInt(-1);
-    if (failed >= 0 && failed < lines.size()) {
-      throw failure(lines.get(failed), response.status(), document);
+    int failedIndex = document.path("op").asInt(-1);
+    if (failedIndex >= 0 && failedIndex < lines.size()) {
+      throw failure(lines.get(failedIndex), response.status(), document);
     }
     var _ = response.orFail("");
     JsonNode results = document.path("results");
@@ -123,13 +123,13 @@ public final class TxnCommand implements Callable<Integer> {
       BatchLine line = next.get();
       bytes += line.json().getBytes(StandardCharsets.UTF_8).length + 1;
       if (!line.canBeSent()) {
-        throw unsent(line, line.problem());
+        throw invalidInput(line, line.problem());
       }
       if (lines.size() == MAX_OPERATIONS) {
-        throw unsent(line, "A transaction has " + MAX_OPERATIONS + " operations at most.");
+        throw invalidInput(line, "A transaction has " + MAX_OPERATIONS + " operations at most.");
       }
       if (bytes > BatchLine.MAX_BYTES) {
-        throw unsent(
+        throw invalidInput(
             line, "A transaction has 4.5 MiB of keys and values at most, in 8 MiB of JSON.");
       }
       lines.add(line);
@@ -137,8 +137,8 @@ public final class TxnCommand implements Callable<Integer> {
     return lines;
   }
 
-  private static CommandFailure unsent(BatchLine line, String problem) {
-    return CommandFailure.failed(line.title() + ": " + problem, "Nothing was sent.");
+  private static CommandFailure invalidInput(BatchLine line, String problem) {
+    return CommandFailure.failed(line.messagePrefix() + ": " + problem, "Nothing was sent.");
   }
 
   /**
@@ -148,7 +148,7 @@ public final class TxnCommand implements Callable<Integer> {
   private static CommandFailure failure(BatchLine line, int status, ObjectNode problem) {
     return new CommandFailure(
         status == 412 ? ExitCode.COMPARE_FAILED : ExitCode.FAILED,
-        HttpApi.problemText(problem, status).replaceFirst("^operation \\d+", line.title()),
+        HttpApi.problemText(problem, status).replaceFirst("^operation \\d+", line.messagePrefix()),
         "No other line had an effect either.");
   }
 
@@ -156,7 +156,7 @@ public final class TxnCommand implements Callable<Integer> {
     if (options.json()) {
       terminal.line(line.document(result));
     } else {
-      terminal.line(line.place() + ": " + line.describe(result, true));
+      terminal.line(line.location() + ": " + line.describe(result, true));
     }
   }
 }

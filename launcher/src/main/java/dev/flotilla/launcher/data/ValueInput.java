@@ -20,7 +20,7 @@ final class ValueInput {
   /** The largest value size that any cluster accepts. */
   static final int MAX_BYTES = ValueLimits.MAX_BYTES;
 
-  private static final Path DESCRIPTOR = Path.of("/proc/self/fd/0");
+  private static final Path STDIN_PATH = Path.of("/proc/self/fd/0");
 
   private ValueInput() {}
 
@@ -41,7 +41,8 @@ final class ValueInput {
     } catch (NoSuchFileException e) {
       throw CommandFailure.failed("There is no file " + file + ".", "", e);
     } catch (IOException e) {
-      throw CommandFailure.failed(file + " cannot be read: " + TextFile.why(e) + ".", "", e);
+      throw CommandFailure.failed(
+          file + " cannot be read: " + TextFile.describeFailure(e) + ".", "", e);
     }
   }
 
@@ -68,7 +69,7 @@ final class ValueInput {
    */
   static InputStream standardInput() {
     try {
-      if (DESCRIPTOR.toRealPath().startsWith(System.getProperty("java.home"))) {
+      if (STDIN_PATH.toRealPath().startsWith(System.getProperty("java.home"))) {
         throw unreadable("it is closed");
       }
     } catch (IOException e) {
@@ -77,8 +78,8 @@ final class ValueInput {
     return System.in;
   }
 
-  private static CommandFailure unreadable(String why) {
+  private static CommandFailure unreadable(String reason) {
     return CommandFailure.failed(
-        "Standard input cannot be read: " + why + ".", "Nothing was sent.");
+        "Standard input cannot be read: " + reason + ".", "Nothing was sent.");
   }
 }

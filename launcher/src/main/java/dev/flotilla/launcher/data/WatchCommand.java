@@ -84,14 +84,14 @@ public final class WatchCommand implements Callable<Integer> {
           "Sharded keys have no common revision to start from.", "Leave out --from.");
     }
     try (FlotillaClient client = options.connect()) {
-      Function<Duration, List<Change>> next = open(client);
+      Function<Duration, List<Change>> next = openWatch(client);
       PatternHint.print(prefix, terminal, options);
-      terminal.problem(sharded ? WATCHING_SHARDED : WATCHING_ETCD);
+      terminal.printErr(sharded ? WATCHING_SHARDED : WATCHING_ETCD);
       for (long printed = 0; count == 0 || printed < count; ) {
         List<Change> changes = next.apply(POLL_TIMEOUT);
-        long wanted = count == 0 ? changes.size() : Math.min(count - printed, changes.size());
-        changes.stream().limit(wanted).forEach(this::print);
-        printed += wanted;
+        long toPrint = count == 0 ? changes.size() : Math.min(count - printed, changes.size());
+        changes.stream().limit(toPrint).forEach(this::print);
+        printed += toPrint;
         if (terminal.out().checkError()) {
           break; // Standard output is closed.
         }
@@ -105,7 +105,7 @@ public final class WatchCommand implements Callable<Integer> {
     return ExitCode.DONE;
   }
 
-  private Function<Duration, List<Change>> open(FlotillaClient client) {
+  private Function<Duration, List<Change>> openWatch(FlotillaClient client) {
     if (sharded) {
       return client.watch(prefix)::next;
     }

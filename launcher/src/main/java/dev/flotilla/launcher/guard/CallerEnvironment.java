@@ -11,8 +11,8 @@ import java.util.Map;
  * variable {@code FLOTILLA_CALLER_N}.
  */
 final class CallerEnvironment {
-  static final String TOKEN = "FLOTILLA_FENCING_TOKEN";
-  private static final String SAVED = "FLOTILLA_CALLER_";
+  static final String TOKEN_VARIABLE = "FLOTILLA_FENCING_TOKEN";
+  private static final String SAVED_PREFIX = "FLOTILLA_CALLER_";
 
   private CallerEnvironment() {}
 
@@ -21,7 +21,7 @@ final class CallerEnvironment {
    * saved and can be restored for the command.
    */
   static void removeJavaOptions(Map<String, String> environment) {
-    if (environment.containsKey(SAVED + "COUNT")) {
+    if (environment.containsKey(SAVED_PREFIX + "COUNT")) {
       List.of("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS")
           .forEach(environment::remove);
     }
@@ -32,17 +32,17 @@ final class CallerEnvironment {
    * Flotilla was started without the script.
    */
   static void restore(Map<String, String> environment) {
-    if (!environment.containsKey(SAVED + "COUNT")) {
+    if (!environment.containsKey(SAVED_PREFIX + "COUNT")) {
       return;
     }
     Map<String, String> original = new HashMap<>();
-    for (int i = Integer.parseInt(environment.get(SAVED + "COUNT")) - 1; i >= 0; i--) {
-      String[] entry = environment.getOrDefault(SAVED + i, "").split("=", 2);
+    for (int i = Integer.parseInt(environment.get(SAVED_PREFIX + "COUNT")) - 1; i >= 0; i--) {
+      String[] entry = environment.getOrDefault(SAVED_PREFIX + i, "").split("=", 2);
       if (entry.length == 2) {
         original.put(entry[0], entry[1]);
       }
     }
-    original.put(TOKEN, environment.getOrDefault(TOKEN, ""));
+    original.put(TOKEN_VARIABLE, environment.getOrDefault(TOKEN_VARIABLE, ""));
     // Change only the entries that differ, because untouched entries keep their raw bytes even if
     // those are not UTF-8.
     environment.keySet().removeIf(name -> !original.containsKey(name));

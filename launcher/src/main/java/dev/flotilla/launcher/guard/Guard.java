@@ -24,10 +24,10 @@ public final class Guard {
   private static final long KILL_MARGIN = Duration.ofSeconds(1).toNanos();
 
   /** The time between SIGTERM and SIGKILL, provided that the lease is still being renewed. */
-  private static final long GRACE = Duration.ofSeconds(10).toNanos();
+  private static final long GRACE_PERIOD = Duration.ofSeconds(10).toNanos();
 
-  private static final long STOPPING_POLL = Duration.ofMillis(10).toNanos();
-  private static final int TERMINATED = 128 + 15;
+  private static final long STOP_POLL_INTERVAL = Duration.ofMillis(10).toNanos();
+  private static final int SIGTERM_EXIT_CODE = 128 + 15;
 
   private final LineChannel holder;
   private final BlockingQueue<String> events = new LinkedBlockingQueue<>(1_000);
@@ -70,10 +70,10 @@ public final class Guard {
   private String run(List<String> command) throws InterruptedException {
     ProcessTree tree = new ProcessTree();
     while (!mustStop && (!hasDeadline || timeLeft() <= TERMINATE_MARGIN)) {
-      awaitEvents(GRACE); // Waits for a lease renewal or a request to stop.
+      awaitEvents(GRACE_PERIOD); // Waits for a lease renewal or a request to stop.
     }
     if (mustStop) {
-      return mustKill ? "expired" : "ended " + TERMINATED;
+      return mustKill ? "expired" : "ended " + SIGTERM_EXIT_CODE;
     }
     ProcessBuilder builder = new ProcessBuilder(command).inheritIO();
     CallerEnvironment.restore(builder.environment());
@@ -95,22 +95,22 @@ public final class Guard {
   }
 
   private void stop(ProcessTree tree, Process process) throws InterruptedException {
-    long began = System.nanoTime();
+    long startNanos = System.nanoTime();
     boolean terminated = false;
     boolean warned = false;
-    while (!tree.hasEnded(process)) {
-      long stopping = System.nanoTime() - began;
-      if (mustKill || stopping >= GRACE || timeLeft() <= KILL_MARGIN) {
+    while (!tree.hasExited(process)) {
+      long elapsedNanos = System.nanoTime() - startNanos;
+      if (mustKill || elapsedNanos >= GRACE_PERIOD || timeLeft() <= KILL_MARGIN) {
         tree.signal(ProcessHandle::destroyForcibly);
       } else if (!terminated) {
         tree.signal(ProcessHandle::destroy);
         terminated = true;
       }
-      if (stopping >= 2 * GRACE && !warned) {
+      if (elapsedNanos >= 2 * GRACE_PERIOD && !warned) {
         System.err.println("warning: a process of the command cannot be killed; waiting for it");
         warned = true;
       }
-      awaitEvents(warned ? KILL_MARGIN : STOPPING_POLL);
+      awaitEvents(warned ? KILL_MARGIN : STOP_POLL_INTERVAL);
     }
   }
 

@@ -40,18 +40,18 @@ public final class GuardProcess {
    * The outcome of the command, which is reported only when none of the command's processes is
    * alive.
    */
-  public sealed interface End {
-    record Exited(int code) implements End {}
+  public sealed interface Outcome {
+    record Exited(int code) implements Outcome {}
 
     /** The command was stopped because the lease had expired or was about to expire. */
-    record Expired() implements End {}
+    record Expired() implements Outcome {}
 
-    record Failed(String message) implements End {}
+    record Failed(String message) implements Outcome {}
   }
 
   private final Process guard;
   private final LineChannel channel;
-  private final CompletableFuture<End> end = new CompletableFuture<>();
+  private final CompletableFuture<Outcome> outcome = new CompletableFuture<>();
   private volatile Optional<ProcessHandle> command = Optional.empty();
   private Optional<Long> sentDeadline = Optional.empty();
 
@@ -60,15 +60,15 @@ public final class GuardProcess {
     this.channel = channel;
   }
 
-  /** Starts the guard, which starts the command after the first call to {@link #extend}. */
-  public static GuardProcess start(List<String> command, long token) throws IOException {
+  /** Starts the guard, which starts the command after the first call to {@link #extendDeadline}. */
+  public static GuardProcess start(List<String> command, long fencingToken) throws IOException {
     // The directory is accessible only to this user.
-    Path folder = Files.createTempDirectory("flotilla-");
-    Path socket = folder.resolve("guard");
+    Path directory = Files.createTempDirectory("flotilla-");
+    Path socket = directory.resolve("guard");
     try (ServerSocketChannel server = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
       server.bind(UnixDomainSocketAddress.of(socket));
       ProcessBuilder builder = new ProcessBuilder(commandLine(socket, command)).inheritIO();
-      builder.environment().put(CallerEnvironment.TOKEN, Long.toString(token));
+      builder.environment().put(CallerEnvironment.TOKEN_VARIABLE, Long.toString(fencingToken));
       CallerEnvironment.removeJavaOptions(builder.environment());
       Process guard = builder.start();
       // Unblocks accept() if the guard exits without connecting.
@@ -78,7 +78,7 @@ public final class GuardProcess {
       return started;
     } finally {
       Files.deleteIfExists(socket);
-      Files.deleteIfExists(folder);
+      Files.deleteIfExists(directory);
     }
   }
 
@@ -106,17 +106,18 @@ public final class GuardProcess {
 
   private void listen() {
     channel.forEachLine(line -> {
-      String rest = line.substring(line.indexOf(' ') + 1);
+      String argument = line.substring(line.indexOf(' ') + 1);
       switch (line.split(" ", 2)[0]) {
-        case "started" -> command = ProcessHandle.of(Long.parseLong(rest));
-        case "ended" -> end.complete(new End.Exited(Integer.parseInt(rest)));
-        case "expired" -> end.complete(new End.Expired());
-        default -> end.complete(new End.Failed("The command does not start: " + rest));
+        case "started" -> command = ProcessHandle.of(Long.parseLong(argument));
+        case "ended" -> outcome.complete(new Outcome.Exited(Integer.parseInt(argument)));
+        case "expired" -> outcome.complete(new Outcome.Expired());
+        default -> outcome.complete(new Outcome.Failed("The command does not start: " + argument));
       }
     });
-    if (!end.isDone()) {
+    if (!outcome.isDone()) {
       killKnownProcesses();
-      end.complete(new End.Failed("The command was killed, because its guard process ended."));
+      outcome.complete(
+          new Outcome.Failed("The command was killed, because its guard process ended."));
     }
   }
 
@@ -134,13 +135,13 @@ public final class GuardProcess {
    * Sends the lease's deadline to the guard if the lease was renewed. Must be called frequently,
    * from a single thread.
    */
-  public void extend(Supplier<Duration> timeLeft) {
+  public void extendDeadline(Supplier<Duration> timeLeft) {
     // Read the clock before the remaining time, so that a pause between the two makes the deadline
     // earlier, never later.
     long now = System.nanoTime();
-    Duration left = timeLeft.get();
-    long deadline = now + left.toNanos();
-    if (left.isPositive()
+    Duration remaining = timeLeft.get();
+    long deadline = now + remaining.toNanos();
+    if (remaining.isPositive()
         && (sentDeadline.isEmpty() || deadline - sentDeadline.get() > MIN_RENEWAL_NANOS)) {
       sentDeadline = Optional.of(deadline);
       channel.send("deadline " + deadline);
@@ -154,12 +155,12 @@ public final class GuardProcess {
 
   public void kill() {
     channel.send("kill");
-    if (!end.isDone()) {
+    if (!outcome.isDone()) {
       killKnownProcesses(); // The guard may be paused and unable to react.
     }
   }
 
-  public CompletableFuture<End> end() {
-    return end.copy();
+  public CompletableFuture<Outcome> outcome() {
+    return outcome.copy();
   }
 }

@@ -28,13 +28,13 @@ final class ProcessTree {
    * The downcall handle for all C functions. The functions share one signature, because linking
    * each additional signature slows startup.
    */
-  private static final MethodHandle CALL = link();
+  private static final MethodHandle DOWNCALL = link();
 
   /** The processes that got a signal and may still be alive. */
   private final Set<ProcessHandle> signalled = new HashSet<>();
 
   ProcessTree() {
-    if (IS_LINUX && call("prctl", PR_SET_CHILD_SUBREAPER, 1, 0) != 0) {
+    if (IS_LINUX && callLibc("prctl", PR_SET_CHILD_SUBREAPER, 1, 0) != 0) {
       System.err.println("warning: processes that detach from the command cannot be followed");
     }
   }
@@ -46,7 +46,7 @@ final class ProcessTree {
    */
   Process start(ProcessBuilder command) throws IOException {
     Process process = command.start();
-    call("setsid", 0, 0, 0);
+    callLibc("setsid", 0, 0, 0);
     return process;
   }
 
@@ -55,7 +55,7 @@ final class ProcessTree {
     ProcessHandle.current()
         .children()
         .filter(child -> child.pid() != command.pid())
-        .forEach(child -> call("waitpid", child.pid(), 0, WNOHANG));
+        .forEach(child -> callLibc("waitpid", child.pid(), 0, WNOHANG));
   }
 
   void signal(Consumer<ProcessHandle> send) {
@@ -64,7 +64,7 @@ final class ProcessTree {
     signalled.forEach(send);
   }
 
-  boolean hasEnded(Process command) {
+  boolean hasExited(Process command) {
     if (command.isAlive()) {
       return false;
     }
@@ -72,7 +72,7 @@ final class ProcessTree {
     // child is left.
     int reaped;
     do {
-      reaped = call("waitpid", ANY_CHILD, 0, WNOHANG);
+      reaped = callLibc("waitpid", ANY_CHILD, 0, WNOHANG);
     } while (reaped > 0);
     return reaped < 0 && signalled.stream().noneMatch(ProcessHandle::isAlive);
   }
@@ -84,10 +84,10 @@ final class ProcessTree {
   }
 
   /** Calls the C library. Arguments are passed in registers, so surplus ones do no harm. */
-  private static int call(String function, long first, long second, long third) {
+  private static int callLibc(String function, long first, long second, long third) {
     try {
       return (int)
-          CALL.invokeExact(
+          DOWNCALL.invokeExact(
               Linker.nativeLinker().defaultLookup().findOrThrow(function), first, second, third);
     } catch (Throwable e) {
       throw new IllegalStateException("cannot call " + function, e);

@@ -56,8 +56,8 @@ public final class SlowCommand implements Callable<Integer> {
     if (limit < 1 || limit > SlowEntries.MAX_ENTRIES) {
       throw CommandFailure.usage("--limit: expected 1 to " + SlowEntries.MAX_ENTRIES, "");
     }
-    SlowReport report = new LoadApi(options.client()).slow(limit);
-    options.print(terminal, report, text(terminal, report, System.currentTimeMillis()));
+    SlowReport report = new LoadApi(options.client()).slowLog(limit);
+    options.print(terminal, report, formatReport(terminal, report, System.currentTimeMillis()));
     return ExitCode.DONE;
   }
 
@@ -80,29 +80,29 @@ public final class SlowCommand implements Callable<Integer> {
           "Give --slower-than, --max-entries or both.",
           "As in: flotilla slow set --slower-than 20ms");
     }
-    SlowReport report = new LoadApi(own.client()).setSlow(slowerThan, maxEntries);
-    own.print(terminal, report, settings(report));
+    SlowReport report = new LoadApi(own.client()).configureSlowLog(slowerThan, maxEntries);
+    own.print(terminal, report, formatSettings(report));
     return ExitCode.DONE;
   }
 
   @Command(name = "reset", description = "Forgets the slow operations of all balancers.")
   int reset(@Mixin ClientOptions own) {
-    own.print(terminal, new LoadApi(own.client()).resetSlow(), "The slow log is empty.");
+    own.print(terminal, new LoadApi(own.client()).resetSlowLog(), "The slow log is empty.");
     return ExitCode.DONE;
   }
 
-  private static String settings(SlowReport report) {
+  private static String formatSettings(SlowReport report) {
     return report.slowerThanMicros() < 0
         ? "The slow log is off. To turn it on: flotilla slow set --slower-than 100ms"
         : "The slow log keeps the newest %s of %s or more."
             .formatted(
-                LoadText.count(report.maxEntries(), "operation"),
-                LoadText.time(report.slowerThanMicros()));
+                LoadFormat.count(report.maxEntries(), "operation"),
+                LoadFormat.time(report.slowerThanMicros()));
   }
 
-  static String text(Terminal terminal, SlowReport report, long nowMillis) {
+  static String formatReport(Terminal terminal, SlowReport report, long nowMillis) {
     List<String> lines = new ArrayList<>();
-    lines.add(settings(report));
+    lines.add(formatSettings(report));
     lines.add(
         report.kept() == 0
             ? "It has none."
@@ -111,15 +111,17 @@ public final class SlowCommand implements Callable<Integer> {
                 .collect(
                     Collectors.joining(
                         ", ", "It has " + report.kept() + ". By their largest part: ", ".")));
-    LoadText.warning(terminal, report.sources()).ifPresent(lines::add);
+    LoadFormat.warning(terminal, report.sources()).ifPresent(lines::add);
     for (SlowReport.Entry entry : report.entries()) {
       lines.add("");
       lines.add(
-          terminal.bold("%8s".formatted(LoadText.time(entry.micros()))) + "  " + subject(entry));
+          terminal.bold("%8s".formatted(LoadFormat.time(entry.micros())))
+              + "  "
+              + formatOperation(entry));
       String indent = " ".repeat(10);
-      lines.add(indent + OneLine.printable(entry.explanation()) + failure(terminal, entry));
-      lines.add(indent + terminal.dim(parts(entry)));
-      lines.add(indent + terminal.dim(origin(entry, nowMillis)));
+      lines.add(indent + OneLine.printable(entry.explanation()) + formatError(terminal, entry));
+      lines.add(indent + terminal.dim(formatPhases(entry)));
+      lines.add(indent + terminal.dim(formatOrigin(entry, nowMillis)));
     }
     if (report.kept() > report.entries().size()) {
       lines.add("");
@@ -129,32 +131,32 @@ public final class SlowCommand implements Callable<Integer> {
     return String.join("\n", lines);
   }
 
-  private static String subject(SlowReport.Entry entry) {
-    StringJoiner words = new StringJoiner(" ").add(entry.protocol()).add(entry.command());
+  private static String formatOperation(SlowReport.Entry entry) {
+    StringJoiner joiner = new StringJoiner(" ").add(entry.protocol()).add(entry.command());
     if (entry.script() != null) {
-      words.add(LoadText.name(entry.script()));
+      joiner.add(LoadFormat.name(entry.script()));
     }
-    entry.keys().forEach(key -> words.add(LoadText.key(key)));
+    entry.keys().forEach(key -> joiner.add(LoadFormat.key(key)));
     if (entry.keyCount() > entry.keys().size()) {
-      words.add("and " + LoadText.count(entry.keyCount() - entry.keys().size(), "more key"));
+      joiner.add("and " + LoadFormat.count(entry.keyCount() - entry.keys().size(), "more key"));
     }
-    return words.toString();
+    return joiner.toString();
   }
 
-  private static String failure(Terminal terminal, SlowReport.Entry entry) {
+  private static String formatError(Terminal terminal, SlowReport.Entry entry) {
     return entry.error() == null
         ? ""
-        : " " + terminal.red("It ended with " + LoadText.name(entry.error()) + ".");
+        : " " + terminal.red("It ended with " + LoadFormat.name(entry.error()) + ".");
   }
 
-  private static String parts(SlowReport.Entry entry) {
+  private static String formatPhases(SlowReport.Entry entry) {
     return entry.partMicros().entrySet().stream()
-        .filter(part -> part.getValue() >= entry.micros() / 100)
-        .map(part -> part.getKey() + " " + LoadText.time(part.getValue()))
+        .filter(phase -> phase.getValue() >= entry.micros() / 100)
+        .map(phase -> phase.getKey() + " " + LoadFormat.time(phase.getValue()))
         .collect(Collectors.joining(", "));
   }
 
-  private static String origin(SlowReport.Entry entry, long nowMillis) {
+  private static String formatOrigin(SlowReport.Entry entry, long nowMillis) {
     return OneLine.printable(
         "%s ago, from %s%s%s, through %s"
             .formatted(

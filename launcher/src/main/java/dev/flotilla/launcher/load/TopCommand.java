@@ -35,7 +35,7 @@ import picocli.CommandLine.Option;
       "  flotilla top -o json              with whole names and more figures"
     })
 public final class TopCommand implements Callable<Integer> {
-  private static final Duration PAUSE = Duration.ofSeconds(1);
+  private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(1);
   private static final String HOME_AND_CLEAR = "\u001b[H\u001b[2J";
 
   @Mixin private ClientOptions options = new ClientOptions();
@@ -63,12 +63,12 @@ public final class TopCommand implements Callable<Integer> {
     LoadApi api = new LoadApi(options.client());
     TopReport first = api.top(limit);
     if (once || options.json() || !terminal.isInteractive()) {
-      options.print(terminal, first, text(terminal, first));
+      options.print(terminal, first, formatReport(terminal, first));
       return ExitCode.DONE;
     }
-    for (String page = text(terminal, first); ; page = nextPage(api)) {
+    for (String page = formatReport(terminal, first); ; page = nextPage(api)) {
       terminal.line(HOME_AND_CLEAR + page + "\n" + terminal.dim("Ctrl-C ends"));
-      Thread.sleep(PAUSE);
+      Thread.sleep(REFRESH_INTERVAL);
     }
   }
 
@@ -78,61 +78,61 @@ public final class TopCommand implements Callable<Integer> {
    */
   private String nextPage(LoadApi api) {
     try {
-      return text(terminal, api.top(limit));
+      return formatReport(terminal, api.top(limit));
     } catch (CommandFailure failure) {
       return terminal.red(OneLine.printable(failure.text()));
     }
   }
 
-  static String text(Terminal terminal, TopReport report) {
-    List<String> parts = new ArrayList<>();
-    parts.add(String.join("\n", head(terminal, report)));
-    keys(parts, terminal, "KEYS BY CALLS", report.keysByCalls());
-    keys(parts, terminal, "KEYS BY BYTES", report.keysByBytes());
-    keys(parts, terminal, "KEYS BY TIME", report.keysByTime());
-    named(parts, terminal, "COMMANDS", report.commands());
-    named(parts, terminal, "SCRIPTS", report.scripts());
-    named(parts, terminal, "USERS", report.users());
-    return String.join("\n\n", parts);
+  static String formatReport(Terminal terminal, TopReport report) {
+    List<String> sections = new ArrayList<>();
+    sections.add(String.join("\n", summaryLines(terminal, report)));
+    addKeyTable(sections, terminal, "KEYS BY CALLS", report.keysByCalls());
+    addKeyTable(sections, terminal, "KEYS BY BYTES", report.keysByBytes());
+    addKeyTable(sections, terminal, "KEYS BY TIME", report.keysByTime());
+    addNamedTable(sections, terminal, "COMMANDS", report.commands());
+    addNamedTable(sections, terminal, "SCRIPTS", report.scripts());
+    addNamedTable(sections, terminal, "USERS", report.users());
+    return String.join("\n\n", sections);
   }
 
-  private static List<String> head(Terminal terminal, TopReport report) {
+  private static List<String> summaryLines(Terminal terminal, TopReport report) {
     Rates total = report.total();
     List<String> lines = new ArrayList<>();
     lines.add(
         "%s operations a second at %s: %s write, %s fail, %s are rejected. %s a second."
             .formatted(
-                terminal.bold(LoadText.rate(total.calls())),
-                LoadText.count(report.sources().balancers().size(), "balancer"),
-                LoadText.rate(total.writes()),
-                LoadText.rate(total.failed()),
-                LoadText.rate(total.rejected()),
+                terminal.bold(LoadFormat.rate(total.calls())),
+                LoadFormat.count(report.sources().balancers().size(), "balancer"),
+                LoadFormat.rate(total.writes()),
+                LoadFormat.rate(total.failed()),
+                LoadFormat.rate(total.rejected()),
                 Amounts.bytes(total.bytes())));
     if (report.directPerSecond() > 0) {
       lines.add(
           "Clients send %s more requests a second straight to the nodes, whose keys are not known."
-              .formatted(LoadText.rate(report.directPerSecond())));
+              .formatted(LoadFormat.rate(report.directPerSecond())));
     }
-    LoadText.warning(terminal, report.sources()).ifPresent(lines::add);
+    LoadFormat.warning(terminal, report.sources()).ifPresent(lines::add);
     report.findings().forEach(finding -> lines.add(terminal.yellow(OneLine.printable(finding))));
     return lines;
   }
 
-  private static void keys(
-      List<String> parts, Terminal terminal, String title, List<TopReport.Key> rows) {
+  private static void addKeyTable(
+      List<String> sections, Terminal terminal, String title, List<TopReport.Key> rows) {
     Table table = table(title, "GROUP");
-    rows.forEach(row -> add(table, row.rates(), LoadText.key(row.name()), row.name().group()));
+    rows.forEach(row -> addRow(table, row.rates(), LoadFormat.key(row.name()), row.name().group()));
     if (!rows.isEmpty()) {
-      parts.add(table.text(terminal));
+      sections.add(table.text(terminal));
     }
   }
 
-  private static void named(
-      List<String> parts, Terminal terminal, String title, List<TopReport.Named> rows) {
+  private static void addNamedTable(
+      List<String> sections, Terminal terminal, String title, List<TopReport.Named> rows) {
     Table table = table(title, "");
-    rows.forEach(row -> add(table, row.rates(), LoadText.name(row.name()), null));
+    rows.forEach(row -> addRow(table, row.rates(), LoadFormat.name(row.name()), null));
     if (!rows.isEmpty()) {
-      parts.add(table.text(terminal));
+      sections.add(table.text(terminal));
     }
   }
 
@@ -140,18 +140,18 @@ public final class TopCommand implements Callable<Integer> {
    * Creates a table of rates. The numeric columns come first and have fixed widths, so that all
    * tables line up.
    */
-  private static Table table(String title, String last) {
+  private static Table table(String title, String lastHeading) {
     return new Table(
-        ">  CALLS/S", "> WRITES/S", "> ERRORS/S", ">  BYTES/S", ">MEAN TIME", title, last);
+        ">  CALLS/S", "> WRITES/S", "> ERRORS/S", ">  BYTES/S", ">MEAN TIME", title, lastHeading);
   }
 
-  private static void add(Table table, Rates rates, String name, @Nullable String group) {
+  private static void addRow(Table table, Rates rates, String name, @Nullable String group) {
     table.row(
-        LoadText.rate(rates.calls()),
-        LoadText.rate(rates.writes()),
-        LoadText.rate(rates.failed() + rates.rejected()),
+        LoadFormat.rate(rates.calls()),
+        LoadFormat.rate(rates.writes()),
+        LoadFormat.rate(rates.failed() + rates.rejected()),
         Amounts.bytes(rates.bytes()),
-        LoadText.time(rates.meanMicros()),
+        LoadFormat.time(rates.meanMicros()),
         name,
         group);
   }

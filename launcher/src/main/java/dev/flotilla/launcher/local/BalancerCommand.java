@@ -3,10 +3,10 @@ package dev.flotilla.launcher.local;
 import dev.flotilla.balancer.redis.RedisOptions;
 import dev.flotilla.launcher.chaos.LocalCluster;
 import dev.flotilla.launcher.cluster.DataDirectory;
-import dev.flotilla.launcher.cluster.Inbox;
 import dev.flotilla.launcher.cluster.Poller;
 import dev.flotilla.launcher.cluster.Preflight;
 import dev.flotilla.launcher.cluster.SettingWarnings;
+import dev.flotilla.launcher.cluster.SupervisorInbox;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.options.ClusterOption;
 import dev.flotilla.launcher.options.MemoryOption;
@@ -14,7 +14,7 @@ import dev.flotilla.launcher.options.SetOption;
 import dev.flotilla.launcher.terminal.StopSignals;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.server.config.ClusterConfig;
-import dev.flotilla.server.config.FileBalancers;
+import dev.flotilla.server.config.ConfiguredBalancers;
 import dev.flotilla.server.config.HostPort;
 import dev.flotilla.server.config.Overrides;
 import dev.flotilla.server.node.BalancerInstance;
@@ -81,13 +81,14 @@ public final class BalancerCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    FileBalancers.Selection self = select(clusterOption.overRunningCluster(set.overrides()));
-    Overrides overrides = self.overrides();
-    ClusterConfig cluster = self.config();
-    SettingWarnings.ofBalancer(cluster).forEach(terminal::problem);
+    ConfiguredBalancers.Selection selection =
+        select(clusterOption.withRunningOverrides(set.overrides()));
+    Overrides overrides = selection.overrides();
+    ClusterConfig cluster = selection.config();
+    SettingWarnings.ofBalancer(cluster).forEach(terminal::printErr);
     HostPort listen = cluster.balancer().listen();
     Preflight.requireProtected(cluster, Map.of("balancer http", listen));
-    Preflight.awaitAddresses(Map.of("balancer http", listen), Poller.SYSTEM, terminal::problem);
+    Preflight.awaitAddresses(Map.of("balancer http", listen), Poller.SYSTEM, terminal::printErr);
     Preflight.requireFreePorts(
         Map.of("balancer http", listen),
         "Stop that program, or choose another address with --set balancer.http=HOST:PORT.");
@@ -95,7 +96,7 @@ public final class BalancerCommand implements Callable<Integer> {
       String key = port.getKey();
       Map<String, HostPort> address = Map.of(key, port.getValue().etcd().listen());
       Preflight.requireProtected(cluster, address);
-      Preflight.awaitAddresses(address, Poller.SYSTEM, terminal::problem);
+      Preflight.awaitAddresses(address, Poller.SYSTEM, terminal::printErr);
       Preflight.requireFreePorts(
           address,
           "Choose another address with --set "
@@ -106,41 +107,47 @@ public final class BalancerCommand implements Callable<Integer> {
     cluster = withRedis(cluster, overrides);
     String log = logName(cluster.balancer());
     StopSignals signals =
-        ServerStart.begin(
+        ServerStartup.begin(
             terminal, cluster, cluster.logDirectory(), overrides, log, true, supervised);
-    Optional<Inbox> launcher = ServerStart.attach(cluster, signals, supervised);
-    ServerStart.warnOfTraceSettings(terminal);
-    try (BalancerInstance _ = BalancerInstance.start(cluster, operator(), null)) {
-      launcher.ifPresent(inbox -> inbox.announce(log));
+    Optional<SupervisorInbox> supervisorInbox =
+        ServerStartup.attachToSupervisor(cluster, signals, supervised);
+    ServerStartup.warnAboutTraceSettings(terminal);
+    try (BalancerInstance _ = BalancerInstance.start(cluster, dashboardFeatures(), null)) {
+      supervisorInbox.ifPresent(inbox -> inbox.announce(log));
       terminal.line(
           "balancer of %s serves http on %s, pid %d"
               .formatted(cluster.clusterId(), listen, ProcessHandle.current().pid()));
-      LocalRedis.address(cluster).forEach((key, address) -> terminal.line(describe(key, address)));
+      LocalRedisPort.listenAddresses(cluster)
+          .forEach((key, address) -> terminal.line(describe(key, address)));
       terminal.line(signals.await() + ": the balancer finishes requests in flight and stops.");
     }
     return ExitCode.DONE;
   }
 
-  private FileBalancers.Selection select(Overrides overrides) {
+  private ConfiguredBalancers.Selection select(Overrides overrides) {
     if (supervised) {
-      return new FileBalancers.Selection(
-          FileBalancers.ofLocalCluster(clusterOption.config(overrides)), overrides, List.of());
+      return new ConfiguredBalancers.Selection(
+          ConfiguredBalancers.withDefaultName(clusterOption.config(overrides)),
+          overrides,
+          List.of());
     }
-    FileBalancers.Selection self =
-        FileBalancers.select(
+    ConfiguredBalancers.Selection selection =
+        ConfiguredBalancers.select(
             clusterOption::config, name, overrides, host -> Preflight.canBind(host, 0));
-    ClusterConfig own = self.config();
-    self.ignoredPorts()
+    ClusterConfig config = selection.config();
+    selection
+        .ignoredPorts()
         .forEach(key ->
-            terminal.problem(
+            terminal.printErr(
                 "warning: balancer.%s has no effect on a listed balancer; set balancers.%s.%s"
-                    .formatted(key, own.balancer().name(), key)));
-    if (own.balancer().redisSentinel() == null
-        && (own.balancer().sentinelAnonymous() || !own.balancer().sentinelMasters().isEmpty())) {
-      terminal.problem(
+                    .formatted(key, config.balancer().name(), key)));
+    if (config.balancer().redisSentinel() == null
+        && (config.balancer().sentinelAnonymous()
+            || !config.balancer().sentinelMasters().isEmpty())) {
+      terminal.printErr(
           "warning: the Sentinel settings have no effect, because this balancer has no redis-sentinel port");
     }
-    return self;
+    return selection;
   }
 
   /**
@@ -158,7 +165,7 @@ public final class BalancerCommand implements Callable<Integer> {
 
   private static String describe(String key, HostPort address) {
     return switch (key) {
-      case LocalRedis.KEY -> "It serves Redis's clients on %s.".formatted(address);
+      case LocalRedisPort.SETTING -> "It serves Redis's clients on %s.".formatted(address);
       case "balancer.redis-sentinel" -> "It answers as a Redis Sentinel on %s.".formatted(address);
       default ->
           "It serves Redis's clients on %s, where %s.".formatted(address, RedisOptions.STALE_READS);
@@ -171,21 +178,22 @@ public final class BalancerCommand implements Callable<Integer> {
    */
   private ClusterConfig withRedis(ClusterConfig cluster, Overrides overrides)
       throws InterruptedException {
-    Preflight.requireProtected(cluster, LocalRedis.address(cluster));
-    Preflight.awaitAddresses(LocalRedis.address(cluster), Poller.SYSTEM, terminal::problem);
-    if (!DataDirectory.maintains(clusterOption.configFile())) {
-      LocalRedis.requireFree(cluster);
+    Preflight.requireProtected(cluster, LocalRedisPort.listenAddresses(cluster));
+    Preflight.awaitAddresses(
+        LocalRedisPort.listenAddresses(cluster), Poller.SYSTEM, terminal::printErr);
+    if (!DataDirectory.isManaged(clusterOption.configFile())) {
+      LocalRedisPort.requireFree(cluster);
       return cluster;
     }
-    LocalRedis redis = LocalRedis.choose(cluster, overrides);
+    LocalRedisPort redis = LocalRedisPort.choose(cluster, overrides);
     if (redis.problem() != null) {
-      terminal.problem("warning: the Redis port: " + redis.problem());
+      terminal.printErr("warning: the Redis port: " + redis.problem());
     }
     return redis.config();
   }
 
-  private BalancerInstance.Operator operator() {
-    return new BalancerInstance.Operator(
+  private BalancerInstance.DashboardOptions dashboardFeatures() {
+    return new BalancerInstance.DashboardOptions(
         chaos ? new LocalCluster(clusterOption.directory()) : null, grafana);
   }
 }

@@ -46,10 +46,10 @@ public final class ChaosCommand implements Runnable {
   public static CommandLine commandLine(Terminal terminal) {
     CommandLine chaos = new CommandLine(new ChaosCommand());
     for (LocalNodes.Action action : LocalNodes.Action.values()) {
-      CommandLine each = new CommandLine(new FaultCommand(terminal, action));
-      each.setCommandName(action.text());
-      each.getCommandSpec().usageMessage().description(description(action));
-      chaos.addSubcommand(action.text(), each);
+      CommandLine subcommand = new CommandLine(new FaultCommand(terminal, action));
+      subcommand.setCommandName(action.text());
+      subcommand.getCommandSpec().usageMessage().description(description(action));
+      chaos.addSubcommand(action.text(), subcommand);
     }
     return chaos;
   }
@@ -89,15 +89,17 @@ public final class ChaosCommand implements Runnable {
 
     @Override
     public Integer call() {
-      String done;
+      String message;
       try {
-        done = new LocalCluster(clusterOption.directory()).act(action, node);
+        message = new LocalCluster(clusterOption.directory()).perform(action, node);
       } catch (LocalNodes.RefusedException e) {
         throw CommandFailure.failed(
             e.getMessage() + ".", "Nothing was done. flotilla status shows the nodes.", e);
       }
       output.print(
-          terminal, Json.object("node", node, "action", action.text(), "message", done), done);
+          terminal,
+          Json.object("node", node, "action", action.text(), "message", message),
+          message);
       return ExitCode.DONE;
     }
   }

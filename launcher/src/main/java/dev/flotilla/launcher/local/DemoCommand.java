@@ -38,9 +38,10 @@ import tools.jackson.databind.node.ObjectNode;
       "  flotilla demo -o json               prints only the final results"
     })
 public final class DemoCommand implements Callable<Integer> {
-  private static final String KEEP = "To keep its data and logs: flotilla demo --keep";
-  private static final String BUSY =
-      "Its ten processes need some free processor time; try again when the machine has it. " + KEEP;
+  private static final String KEEP_ADVICE = "To keep its data and logs: flotilla demo --keep";
+  private static final String BUSY_ADVICE =
+      "Its ten processes need some free processor time; try again when the machine has it. "
+          + KEEP_ADVICE;
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
 
   @Option(
@@ -65,16 +66,16 @@ public final class DemoCommand implements Callable<Integer> {
     String script = StartScript.require(StartScript.path(), "The demo");
     Path directory = Files.createTempDirectory("flotilla-demo-");
     Path data = directory.resolve("data");
-    DemoTour.Findings findings;
+    DemoTour.Results results;
     Process cluster = start(script, data, directory.resolve("up.err"));
     try {
-      findings = new DemoTour(output.json() ? terminal.withoutText() : terminal, data).walk();
+      results = new DemoTour(output.json() ? terminal.stderrOnly() : terminal, data).run();
     } catch (CommandFailure e) {
       // Replace the advice, which assumes that the cluster is still running.
       throw new CommandFailure(
           e.exitCode(),
           "The demo ended early: " + e.text(),
-          e.exitCode() == ExitCode.NO_QUORUM ? BUSY : KEEP,
+          e.exitCode() == ExitCode.NO_QUORUM ? BUSY_ADVICE : KEEP_ADVICE,
           e);
     } finally {
       stop(cluster);
@@ -84,7 +85,7 @@ public final class DemoCommand implements Callable<Integer> {
         terminal.line("The data is in " + data + ".");
       }
     }
-    ObjectNode document = Json.MAPPER.valueToTree(findings);
+    ObjectNode document = Json.MAPPER.valueToTree(results);
     document.put("dataDirectory", keep ? data.toString() : null);
     output.print(
         terminal, document, "Your turn: " + terminal.bold("flotilla up") + ", or flotilla --help.");
@@ -93,7 +94,7 @@ public final class DemoCommand implements Callable<Integer> {
 
   private Process start(String script, Path data, Path errors) throws IOException {
     ProcessBuilder builder =
-        StartScript.process(
+        StartScript.processBuilder(
             List.of(
                 script,
                 "up",
@@ -110,13 +111,13 @@ public final class DemoCommand implements Callable<Integer> {
     // flotilla up prints one line when the cluster is ready, and exits without output if it cannot
     // start.
     if (launcher.inputReader(StandardCharsets.UTF_8).readLine() == null) {
-      throw notStarted(Files.readString(errors));
+      throw startFailure(Files.readString(errors));
     }
     return launcher;
   }
 
   /** Converts the last error line of {@code flotilla up -o json} to a failure. */
-  static CommandFailure notStarted(String errors) {
+  static CommandFailure startFailure(String errors) {
     String last = errors.lines().filter(line -> !line.isBlank()).reduce("", (_, next) -> next);
     // Errors from the JVM itself are not JSON.
     JsonNode document =
@@ -126,7 +127,7 @@ public final class DemoCommand implements Callable<Integer> {
     return new CommandFailure(
         exitCode,
         "The demo's cluster did not start: " + document.path("error").asString(last),
-        exitCode == ExitCode.NO_QUORUM ? BUSY : document.path("advice").asString(""));
+        exitCode == ExitCode.NO_QUORUM ? BUSY_ADVICE : document.path("advice").asString(""));
   }
 
   private static void stop(Process cluster) throws InterruptedException {

@@ -24,18 +24,19 @@ final class DemoLoad implements AutoCloseable {
   /**
    * The totals of a run.
    *
-   * @param counted the sum of all counters, read after the clients have stopped
+   * @param counterSum the sum of all counters, read after the clients have stopped
    */
-  record Result(long requests, long failed, long counted) {}
+  record Result(long requests, long failed, long counterSum) {}
 
   DemoLoad(HttpApi balancer) {
     this.balancer = balancer;
     for (int i = 0; i < CLIENTS; i++) {
-      clients.add(Thread.ofPlatform().daemon().name("demo-client-" + i).start(this::count));
+      clients.add(
+          Thread.ofPlatform().daemon().name("demo-client-" + i).start(this::incrementUntilStopped));
     }
   }
 
-  private void count() {
+  private void incrementUntilStopped() {
     while (running) {
       try {
         add(sent.getAndIncrement() % COUNTERS, 1);
@@ -58,12 +59,12 @@ final class DemoLoad implements AutoCloseable {
     for (Thread client : clients) {
       client.join();
     }
-    long counted = 0;
+    long counterSum = 0;
     for (long counter = 0; counter < Math.min(COUNTERS, sent.get()); counter++) {
-      counted +=
+      counterSum +=
           Long.parseLong(new String(balancer.read(key(counter)).body(), StandardCharsets.UTF_8));
     }
-    return new Result(sent.get(), failed.get(), counted);
+    return new Result(sent.get(), failed.get(), counterSum);
   }
 
   @Override

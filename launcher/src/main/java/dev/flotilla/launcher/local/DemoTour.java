@@ -48,7 +48,7 @@ final class DemoTour {
   private final Path directory;
   private final ClusterConfig config;
   private final HttpApi client;
-  private int step;
+  private int stepNumber;
 
   /**
    * Creates a tour of the cluster that is running in the given data directory, with one process per
@@ -61,12 +61,13 @@ final class DemoTour {
         ClusterYaml.read(
             new DataDirectory(directory).configFile(),
             Overrides.none()
-                .over(
+                .inherit(
                     ProcessFile.read(directory)
-                        .map(ProcessFile::settingsInForce)
+                        .map(ProcessFile::activeOverrides)
                         .orElse(Map.of())));
     this.client =
-        new HttpApi(ClusterOption.parse(config.balancer().advertise().toString()), REQUEST_TIMEOUT);
+        new HttpApi(
+            ClusterOption.parseUrl(config.balancer().advertise().toString()), REQUEST_TIMEOUT);
   }
 
   /**
@@ -82,7 +83,7 @@ final class DemoTour {
    *     acknowledged
    * @param caughtUpMillis the time from the restart of the killed node until it had caught up
    */
-  record Findings(
+  record Results(
       int keys,
       int found,
       String group,
@@ -92,7 +93,7 @@ final class DemoTour {
       long nextWriteMillis,
       long caughtUpMillis,
       List<StateComparison.Verdict> replicas,
-      Growth growth) {}
+      ScaleOutResult growth) {}
 
   /**
    * The results of adding a group under load.
@@ -100,20 +101,20 @@ final class DemoTour {
    * @param slots the number of slots that migrated to the new group
    * @param requests the number of requests sent during the migration
    */
-  record Growth(String group, int slots, long millis, long requests, long failed) {}
+  record ScaleOutResult(String group, int slots, long millis, long requests, long failed) {}
 
   /**
    * Runs all steps.
    *
    * @throws CommandFailure when a key is missing, replicas differ, or a step times out
    */
-  Findings walk() throws InterruptedException {
-    step(
+  Results run() throws InterruptedException {
+    printStep(
         "Nine nodes, three groups of keys, an etcd, and a balancer: ten processes",
         "flotilla up --processes");
-    table();
+    printStatus();
 
-    step(
+    printStep(
         KEYS + " keys, each on the disks of a majority before its answer",
         "flotilla set KEY VALUE");
     long startNanos = System.nanoTime();
@@ -126,8 +127,8 @@ final class DemoTour {
     terminal.line(
         "Written in %d ms, one after the other. %s is in %s.".formatted(writeMillis, KEY, group));
     String leader = leaderOf(group);
-    step("The leader of " + group + " dies", "flotilla chaos kill " + leader);
-    terminal.line(terminal.red(act(Action.KILL, leader)));
+    printStep("The leader of " + group + " dies", "flotilla chaos kill " + leader);
+    terminal.line(terminal.red(injectFault(Action.KILL, leader)));
     startNanos = System.nanoTime();
     put(KEY, "hello again");
     long nextWriteMillis = millisSince(startNanos);
@@ -136,9 +137,9 @@ final class DemoTour {
         "The next write to %s was answered after %s: a follower noticed, was elected, and holds"
                 .formatted(group, terminal.bold(nextWriteMillis + " ms"))
             + " everything.");
-    table();
+    printStatus();
 
-    step("Nothing is lost", "flotilla get " + KEY);
+    printStep("Nothing is lost", "flotilla get " + KEY);
     terminal.line(text(client.read(KEY)));
     int found = 0;
     for (int i = 0; i < KEYS; i++) {
@@ -149,8 +150,8 @@ final class DemoTour {
       throw CommandFailure.failed("Keys are missing.", "");
     }
 
-    step("The dead node comes back and catches up", "flotilla chaos restart " + leader);
-    terminal.line(act(Action.RESTART, leader));
+    printStep("The dead node comes back and catches up", "flotilla chaos restart " + leader);
+    terminal.line(injectFault(Action.RESTART, leader));
     startNanos = System.nanoTime();
     terminal.progress("waiting for " + leader + " to catch up");
     if (!Poller.SYSTEM.until(() -> hasCaughtUp(leader), WAIT_TIMEOUT, POLL_MILLIS)) {
@@ -159,7 +160,7 @@ final class DemoTour {
     long caughtUpMillis = millisSince(startNanos);
     terminal.line(leader + " caught up after " + caughtUpMillis + " ms.");
 
-    step("All replicas have the same state", "flotilla verify");
+    printStep("All replicas have the same state", "flotilla verify");
     StateComparison comparison = new StateComparison();
     try (ClusterConnection cluster = new ClusterConnection(config, HASH_TIMEOUT, true)) {
       terminal.progress("waiting for replicas at the same index");
@@ -179,11 +180,11 @@ final class DemoTour {
         throw CommandFailure.failed("Replicas differ.", "");
       }
     }
-    table();
-    Growth growth = grow();
+    printStatus();
+    ScaleOutResult growth = addGroupUnderLoad();
 
-    step("The end", "Ctrl-C in the terminal of flotilla up");
-    return new Findings(
+    printStep("The end", "Ctrl-C in the terminal of flotilla up");
+    return new Results(
         KEYS,
         found,
         group,
@@ -196,31 +197,32 @@ final class DemoTour {
         growth);
   }
 
-  private Growth grow() throws InterruptedException {
-    step("A fourth group takes its share, while clients count", "flotilla groups add " + NEW_GROUP);
+  private ScaleOutResult addGroupUnderLoad() throws InterruptedException {
+    printStep(
+        "A fourth group takes its share, while clients count", "flotilla groups add " + NEW_GROUP);
     TopologyApi api = new TopologyApi(client);
     long startNanos = System.nanoTime();
     try (DemoLoad load = new DemoLoad(client)) {
       int slots = api.addGroup(NewGroup.named(NEW_GROUP), ChangeOptions.DEFAULT).slots();
       Overview after =
-          new ChangeDisplay(terminal, api).await(terminal, ChangeDisplay::slotsAreSettled);
+          new ChangeDisplay(terminal, api).await(terminal, ChangeDisplay::isRebalanced);
       long millis = millisSince(startNanos);
       DemoLoad.Result result = load.finish();
       terminal.line(
           "%d slots moved in %d ms. Of %d increments meanwhile %d failed; the counters add up to %d."
-              .formatted(slots, millis, result.requests(), result.failed(), result.counted()));
+              .formatted(slots, millis, result.requests(), result.failed(), result.counterSum()));
       terminal.line();
       terminal.line(GroupTable.text(terminal, after));
-      if (result.failed() == 0 && result.counted() != result.requests()) {
+      if (result.failed() == 0 && result.counterSum() != result.requests()) {
         throw CommandFailure.failed("The counters are wrong.", "");
       }
-      return new Growth(NEW_GROUP, slots, millis, result.requests(), result.failed());
+      return new ScaleOutResult(NEW_GROUP, slots, millis, result.requests(), result.failed());
     }
   }
 
-  private void step(String what, String command) {
+  private void printStep(String title, String command) {
     terminal.line();
-    terminal.line(terminal.bold(++step + ". " + what) + terminal.dim("   $ " + command));
+    terminal.line(terminal.bold(++stepNumber + ". " + title) + terminal.dim("   $ " + command));
   }
 
   private ClusterView fetchView() {
@@ -229,7 +231,7 @@ final class DemoTour {
     }
   }
 
-  private void table() {
+  private void printStatus() {
     terminal.line();
     ClusterView view =
         fetchView().withBalancers(KnownBalancers.merge(BalancerRoster.EMPTY, true, config));
@@ -240,8 +242,8 @@ final class DemoTour {
     return client.write(key, value.getBytes(StandardCharsets.UTF_8));
   }
 
-  private static String text(HttpApi.Response answer) {
-    return new String(answer.body(), StandardCharsets.UTF_8);
+  private static String text(HttpApi.Response response) {
+    return new String(response.body(), StandardCharsets.UTF_8);
   }
 
   private String leaderOf(String group) {
@@ -264,9 +266,9 @@ final class DemoTour {
         && member.replica().getAppliedIndex() >= group.commitIndex();
   }
 
-  private String act(Action action, String node) {
+  private String injectFault(Action action, String node) {
     try {
-      return new LocalCluster(directory).act(action, node);
+      return new LocalCluster(directory).perform(action, node);
     } catch (RefusedException e) {
       throw CommandFailure.failed(e.getMessage() + ".", "", e);
     }

@@ -32,7 +32,7 @@ import tools.jackson.databind.JsonNode;
  */
 final class LocalRestore {
   private static final long POLL_MILLIS = 100;
-  private static final long STOP_SECONDS = 10;
+  private static final long STOP_TIMEOUT_SECONDS = 10;
   private static final int MAX_KEPT_LINES = 100;
 
   @Option(
@@ -41,29 +41,29 @@ final class LocalRestore {
       arity = "1..*",
       description =
           "Starts a new cluster from a backup: a folder, s3://BUCKET/PREFIX, the file of etcdctl snapshot save, or RDB files of Redis. The data directory must be empty.")
-  private List<String> targets = new ArrayList<>();
+  private List<String> locations = new ArrayList<>();
 
   @Mixin private RestoreOptions options = new RestoreOptions();
 
-  boolean isWanted() {
-    return !targets.isEmpty();
+  boolean isRequested() {
+    return !locations.isEmpty();
   }
 
   /**
    * Validates the options, the data directory and the backup, without changing anything.
    *
-   * @param replacement the size limits of the cluster that is about to replace the directory's
-   *     data, or null without {@code --fresh}
+   * @param newLimits the size limits of the cluster that is about to replace the directory's data,
+   *     or null without {@code --fresh}
    * @return the backup's cluster id and the names of its etcd-compatible keyspaces, or null without
    *     {@code --restore}
    */
-  DataDirectory.@Nullable Restoring check(
-      DataDirectory directory, Tuning.@Nullable Limits replacement)
+  DataDirectory.@Nullable RestoreSpec check(
+      DataDirectory directory, Tuning.@Nullable Limits newLimits)
       throws IOException, InterruptedException {
-    boolean fresh = replacement != null;
+    boolean fresh = newLimits != null;
     boolean interrupted = directory.isRestoring();
     boolean hasCluster = Files.exists(directory.configFile());
-    if (targets.isEmpty()) {
+    if (locations.isEmpty()) {
       if (!options.arguments().isEmpty()) {
         throw CommandFailure.usage(
             options.arguments().getFirst().replaceFirst("=.*", "") + " needs --restore.", "");
@@ -82,19 +82,19 @@ final class LocalRestore {
     }
     // If a cluster is about to be deleted, read the whole backup first: that cluster may be the
     // last intact copy of the data.
-    return describe(
-        replacement != null && hasCluster && !interrupted
+    return describeBackup(
+        newLimits != null && hasCluster && !interrupted
             ? command(
                 "--describe",
                 "--output=json",
                 "--read-data=true",
-                "--work-dir=" + directory.restoreFolder(),
-                "--key-bytes=" + replacement.keyBytes(),
-                "--value-bytes=" + replacement.maxValueBytes())
+                "--work-dir=" + directory.restoreDirectory(),
+                "--key-bytes=" + newLimits.keyBytes(),
+                "--value-bytes=" + newLimits.maxValueBytes())
             : command("--describe", "--output=json"));
   }
 
-  private DataDirectory.Restoring describe(ProcessBuilder command)
+  private DataDirectory.RestoreSpec describeBackup(ProcessBuilder command)
       throws IOException, InterruptedException {
     Process process = command.start();
     // Any number of warnings may precede the result, which is the last line.
@@ -109,7 +109,7 @@ final class LocalRestore {
           lines.add(line);
         });
     int status = process.waitFor();
-    String answer = String.join("\n", lines);
+    String output = String.join("\n", lines);
     String last = lines.getLast();
     JsonNode document =
         Json.parseObject(last.getBytes(StandardCharsets.UTF_8))
@@ -117,10 +117,10 @@ final class LocalRestore {
     if (status != ExitCode.DONE) {
       throw new CommandFailure(
           status,
-          document.path("error").asString(answer.strip()),
+          document.path("error").asString(output.strip()),
           document.path("advice").asString(""));
     }
-    return new DataDirectory.Restoring(
+    return new DataDirectory.RestoreSpec(
         document.path("cluster").asString(),
         document.path("keyspaces").valueStream().map(JsonNode::asString).toList());
   }
@@ -143,7 +143,7 @@ final class LocalRestore {
     Process process =
         command(
                 "--cluster=" + directory.configFile(),
-                "--work-dir=" + directory.restoreFolder(),
+                "--work-dir=" + directory.restoreDirectory(),
                 "--pending-file=" + directory.restoreMarker(),
                 "--override=limits.key-bytes=" + limits.keyBytes(),
                 "--override=limits.value-bytes=" + Objects.toString(limits.valueBytes(), ""),
@@ -163,12 +163,12 @@ final class LocalRestore {
     } finally {
       // Try SIGTERM first, which lets the child delete the data that it has decrypted.
       process.destroy();
-      if (!process.waitFor(STOP_SECONDS, TimeUnit.SECONDS)) {
+      if (!process.waitFor(STOP_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
         process.destroyForcibly();
       }
     }
     if (process.exitValue() == ExitCode.DONE) {
-      FileTree.delete(directory.restoreFolder());
+      FileTree.delete(directory.restoreDirectory());
       return true;
     }
     if (cancelled.getAsBoolean()) {
@@ -180,13 +180,13 @@ final class LocalRestore {
         "Follow the advice of the error above, if it has any, and repeat the command.");
   }
 
-  private ProcessBuilder command(String... more) {
+  private ProcessBuilder command(String... extraArguments) {
     List<String> command =
         new ArrayList<>(List.of(StartScript.require(StartScript.path(), "--restore"), "restore"));
     command.addAll(options.arguments());
-    command.addAll(List.of(more));
+    command.addAll(List.of(extraArguments));
     command.add("--");
-    command.addAll(targets);
-    return StartScript.process(command).redirectInput(new File("/dev/null"));
+    command.addAll(locations);
+    return StartScript.processBuilder(command).redirectInput(new File("/dev/null"));
   }
 }

@@ -82,7 +82,7 @@ public final class LogsCommand implements Callable<Integer> {
 
   private final Terminal terminal;
   private final Poller.Sleeper sleeper;
-  private final Supplier<BooleanSupplier> stopping;
+  private final Supplier<BooleanSupplier> stopCheckFactory;
 
   public LogsCommand(Terminal terminal) {
     this(terminal, Thread::sleep, () -> StopSignals.install()::isRequested);
@@ -91,12 +91,14 @@ public final class LogsCommand implements Callable<Integer> {
   /**
    * Creates the command with replaceable dependencies, for tests.
    *
-   * @param stopping called once when following begins, to obtain the check for whether to stop
+   * @param stopCheckFactory called once when following begins, to obtain the check for whether to
+   *     stop
    */
-  LogsCommand(Terminal terminal, Poller.Sleeper sleeper, Supplier<BooleanSupplier> stopping) {
+  LogsCommand(
+      Terminal terminal, Poller.Sleeper sleeper, Supplier<BooleanSupplier> stopCheckFactory) {
     this.terminal = terminal;
     this.sleeper = sleeper;
-    this.stopping = stopping;
+    this.stopCheckFactory = stopCheckFactory;
   }
 
   @Override
@@ -105,16 +107,17 @@ public final class LogsCommand implements Callable<Integer> {
       throw CommandFailure.usage("--lines must be 0 or more, found " + lines, "");
     }
     Path directory = clusterOption.logDirectory();
-    String selector = name == null ? LogSession.LOG : name.equals(AUDIT) ? LogSession.AUDIT : name;
+    String selector =
+        name == null ? LogSession.LOG_SUFFIX : name.equals(AUDIT) ? LogSession.AUDIT_SUFFIX : name;
     Predicate<String> matches = line -> line.contains(grep);
     try (LogSession session =
-        new LogSession(directory, selector, matches.and(new DistinctDeletions()))) {
+        new LogSession(directory, selector, matches.and(new DuplicateDeletionFilter()))) {
       if (session.isEmpty()) {
         throw noLogsFailure(directory);
       }
       Tail tail = session.tail(lines, follow);
-      if (tail.isCut()) {
-        terminal.problem("note: these are the newest lines; the others do not fit into memory.");
+      if (tail.isTruncated()) {
+        terminal.printErr("note: these are the newest lines; the others do not fit into memory.");
       }
       print(session, tail.lines());
       if (follow) {
@@ -125,8 +128,8 @@ public final class LogsCommand implements Callable<Integer> {
   }
 
   private void follow(LogSession session) throws IOException, InterruptedException {
-    BooleanSupplier isRequested = stopping.get();
-    while (!isRequested.getAsBoolean()) {
+    BooleanSupplier stopRequested = stopCheckFactory.get();
+    while (!stopRequested.getAsBoolean()) {
       List<LogLine> newLines = session.poll();
       print(session, newLines);
       if (terminal.out().checkError()) {
@@ -139,7 +142,7 @@ public final class LogsCommand implements Callable<Integer> {
   }
 
   private CommandFailure noLogsFailure(Path directory) throws IOException {
-    Set<String> known = LogSession.withEnding(directory, LogSession.LOG).keySet();
+    Set<String> known = LogSession.findBySuffix(directory, LogSession.LOG_SUFFIX).keySet();
     if (name == null || known.isEmpty()) {
       return new CommandFailure(
           name == null ? ExitCode.FAILED : ExitCode.NOT_FOUND,
@@ -165,10 +168,12 @@ public final class LogsCommand implements Callable<Integer> {
                 ? line.text()
                 : Json.text(Json.object("source", line.source(), "line", line.text())));
       } else if (isAudit) {
-        terminal.line(auditText(line.text()));
+        terminal.line(formatAuditEvent(line.text()));
       } else {
         terminal.line(
-            session.isMixed() ? terminal.dim(line.source() + " | ") + line.text() : line.text());
+            session.hasMultipleLogs()
+                ? terminal.dim(line.source() + " | ") + line.text()
+                : line.text());
       }
     }
   }
@@ -177,7 +182,7 @@ public final class LogsCommand implements Callable<Integer> {
    * Formats an audit event as time, node, group, kind and text. Returns the line unchanged if it is
    * not an audit event.
    */
-  static String auditText(String line) {
+  static String formatAuditEvent(String line) {
     JsonNode event =
         Json.parseObject(line.getBytes(StandardCharsets.UTF_8))
             .orElseGet(Json.MAPPER::createObjectNode);

@@ -1,13 +1,13 @@
 package dev.flotilla.launcher.local;
 
-import dev.flotilla.launcher.certs.CertificateFolder;
+import dev.flotilla.launcher.certs.CertificateDirectory;
 import dev.flotilla.launcher.certs.CertificateNames;
 import dev.flotilla.launcher.cluster.DataDirectory;
-import dev.flotilla.launcher.cluster.Inbox;
 import dev.flotilla.launcher.cluster.JoiningNode;
 import dev.flotilla.launcher.cluster.Poller;
 import dev.flotilla.launcher.cluster.Preflight;
 import dev.flotilla.launcher.cluster.SettingWarnings;
+import dev.flotilla.launcher.cluster.SupervisorInbox;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.options.ClusterOption;
@@ -21,10 +21,10 @@ import dev.flotilla.server.config.ClusterYaml;
 import dev.flotilla.server.config.HostPort;
 import dev.flotilla.server.config.Overrides;
 import dev.flotilla.server.layout.CurrentLayout;
-import dev.flotilla.server.node.Dismissal;
 import dev.flotilla.server.node.HostedGroups;
 import dev.flotilla.server.node.NodeInstance;
 import dev.flotilla.server.node.NodeResources;
+import dev.flotilla.server.node.NodeStopReason;
 import dev.flotilla.server.node.PrivateDirectory;
 import dev.flotilla.server.node.ProcessTerminator;
 import dev.flotilla.text.DidYouMean;
@@ -75,7 +75,7 @@ import picocli.CommandLine.Parameters;
       "  FLOTILLA_TIMINGS_HEARTBEAT=100ms flotilla node n1 --cluster cluster.yaml"
     })
 public final class NodeCommand implements Callable<Integer> {
-  private static final long STOP_MILLIS = 3_500;
+  private static final long STOP_TIMEOUT_MILLIS = 3_500;
 
   @Mixin private SetOption set = new SetOption();
 
@@ -153,45 +153,45 @@ public final class NodeCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    Overrides own = set.overrides(bootstrap ? List.of("bootstrap=true") : List.of());
-    String self = name();
-    Overrides overrides = clusterOption.overRunningCluster(own);
-    ClusterConfig cluster = cluster(self, overrides);
-    ClusterConfig.Node found = self(cluster, self);
-    SettingWarnings.of(cluster, List.of(found)).forEach(terminal::problem);
-    warnOfIgnoredAddresses(found);
-    return run(cluster, found, overrides);
+    Overrides explicitOverrides = set.overrides(bootstrap ? List.of("bootstrap=true") : List.of());
+    String nodeName = resolveName();
+    Overrides overrides = clusterOption.withRunningOverrides(explicitOverrides);
+    ClusterConfig cluster = loadConfig(nodeName, overrides);
+    ClusterConfig.Node nodeConfig = findNode(cluster, nodeName);
+    SettingWarnings.of(cluster, List.of(nodeConfig)).forEach(terminal::printErr);
+    warnAboutIgnoredAddresses(nodeConfig);
+    return run(cluster, nodeConfig, overrides);
   }
 
   /**
    * Warns about address options that have no effect. The options apply only to a new node; a node
    * that is listed in the cluster file keeps the file's addresses.
    */
-  private void warnOfIgnoredAddresses(ClusterConfig.Node self) {
-    if (address("--grpc", grpc)
+  private void warnAboutIgnoredAddresses(ClusterConfig.Node self) {
+    if (parseAddress("--grpc", grpc)
         .filter(given -> !given.equals(self.grpc().advertise()))
         .isPresent()) {
-      warnOfIgnored("grpc", self, "grpc");
+      warnIgnored("grpc", self, "grpc");
     }
-    if (address("--http", http)
+    if (parseAddress("--http", http)
         .filter(given -> !given.equals(self.http().advertise()))
         .isPresent()) {
-      warnOfIgnored("http", self, "http");
+      warnIgnored("http", self, "http");
     }
     if (listen != null && !listen.isEmpty() && !listen.equals(self.grpc().listen().host())) {
-      warnOfIgnored("listen", self, "grpc.listen");
+      warnIgnored("listen", self, "grpc.listen");
     }
   }
 
-  private void warnOfIgnored(String flag, ClusterConfig.Node self, String key) {
-    terminal.problem(
+  private void warnIgnored(String flag, ClusterConfig.Node self, String key) {
+    terminal.printErr(
         SettingWarnings.noEffect(
             "--%s (FLOTILLA_NODE_%s)".formatted(flag, flag.toUpperCase(Locale.ROOT)),
             "the cluster file names %1$s; change nodes.%1$s.%2$s instead"
                 .formatted(self.name(), key)));
   }
 
-  private String name() {
+  private String resolveName() {
     String given = node == null ? name : node;
     if (given == null || (node != null && name != null && !node.equals(name))) {
       throw CommandFailure.usage(
@@ -201,35 +201,35 @@ public final class NodeCommand implements Callable<Integer> {
     return given;
   }
 
-  private ClusterConfig cluster(String self, Overrides overrides)
+  private ClusterConfig loadConfig(String nodeName, Overrides overrides)
       throws IOException, InterruptedException {
     JoiningNode joining =
         new JoiningNode(
-            self,
+            nodeName,
             List.copyOf(join),
-            address("--grpc", grpc),
-            address("--http", http),
+            parseAddress("--grpc", grpc),
+            parseAddress("--http", http),
             Optional.ofNullable(listen).filter(host -> !host.isEmpty()),
             zone == null ? "" : zone);
     ClusterConfig cluster = ClusterYaml.read(clusterOption.configFile(), overrides);
-    boolean inFile = cluster.node(self).isPresent();
+    boolean inFile = cluster.node(nodeName).isPresent();
     // Outside a flotilla up cluster, an unknown name without any join option is more likely a typo
     // than a new node, unless the node has registered before.
     boolean isNew =
         !inFile
-            && cluster.node("n" + self).isEmpty()
+            && cluster.node("n" + nodeName).isEmpty()
             && (isLocal()
-                ? ClusterDocument.idOf(self) > 0
-                : joining.registered(cluster).isPresent());
-    if (!isNew && !joining.isDescribed()) {
+                ? ClusterDocument.idOf(nodeName) > 0
+                : joining.previousRegistration(cluster).isPresent());
+    if (!isNew && !joining.hasJoinOptions()) {
       return cluster;
     }
     return isLocal()
-        ? joining.enter(new DataDirectory(clusterOption.directory()), overrides)
-        : joining.joined(cluster);
+        ? joining.addToClusterFile(new DataDirectory(clusterOption.directory()), overrides)
+        : joining.applyTo(cluster);
   }
 
-  private static Optional<HostPort> address(String option, @Nullable String text) {
+  private static Optional<HostPort> parseAddress(String option, @Nullable String text) {
     if (text == null || text.isEmpty()) {
       return Optional.empty();
     }
@@ -249,27 +249,29 @@ public final class NodeCommand implements Callable<Integer> {
     Map<String, HostPort> addresses =
         Map.of("grpc", self.grpc().listen(), "http", self.http().listen());
     Preflight.requireProtected(cluster, addresses);
-    Preflight.awaitAddresses(addresses, Poller.SYSTEM, terminal::problem);
+    Preflight.awaitAddresses(addresses, Poller.SYSTEM, terminal::printErr);
     Preflight.requireFreePorts(
         addresses,
         "Stop that program, or give %s other addresses in %s."
             .formatted(self.name(), clusterOption.configFile()));
     if (isLocal()) {
       // Create only this node's certificate, so that concurrent starts write different files.
-      CertificateFolder.createLocal(
+      CertificateDirectory.createLocal(
           cluster, () -> List.of(CertificateNames.of(cluster, self.name())));
     }
     PrivateDirectory.create(self.directory());
     Preflight.requireDiskSpace(self.directory());
     StopSignals signals =
-        ServerStart.begin(
+        ServerStartup.begin(
             terminal, cluster, self.directory(), overrides, self.name(), true, supervised);
-    Optional<Inbox> launcher = ServerStart.attach(cluster, signals, supervised);
-    List<ClusterConfig.Group> lost =
-        HostedGroups.lostBy(CurrentLayout.lastKnown(cluster, List.of(self)).config(), self);
+    Optional<SupervisorInbox> supervisorInbox =
+        ServerStartup.attachToSupervisor(cluster, signals, supervised);
+    List<ClusterConfig.Group> groupsWithoutData =
+        HostedGroups.withMissingData(
+            CurrentLayout.lastKnown(cluster, List.of(self)).config(), self);
     try (NodeResources resources = NodeResources.create(cluster, List.of(self))) {
       NodeInstance instance = start(cluster, self, resources);
-      launcher.ifPresent(inbox -> inbox.announce(self.name()));
+      supervisorInbox.ifPresent(inbox -> inbox.announce(self.name()));
       terminal.line(
           "%s of %s serves: grpc %s, http %s, pid %d"
               .formatted(
@@ -279,14 +281,14 @@ public final class NodeCommand implements Callable<Integer> {
                   self.http().listen(),
                   ProcessHandle.current().pid()));
       printJoinAdvice(self);
-      printLostGroups(lost);
-      if (!signals.awaitOr(instance.dismissed())) {
-        instance.shutdown(STOP_MILLIS);
-        return leave(instance.dismissed().join());
+      printGroupsWithoutData(groupsWithoutData);
+      if (!signals.awaitOr(instance.stopRequested())) {
+        instance.shutdown(STOP_TIMEOUT_MILLIS);
+        return exitAfterRemoval(instance.stopRequested().join());
       }
-      String why = signals.await();
-      terminal.line(why + ": " + self.name() + " transfers its leaderships, flushes and stops.");
-      instance.shutdown(STOP_MILLIS);
+      String reason = signals.await();
+      terminal.line(reason + ": " + self.name() + " transfers its leaderships, flushes and stops.");
+      instance.shutdown(STOP_TIMEOUT_MILLIS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return ExitCode.FAILED;
@@ -294,7 +296,7 @@ public final class NodeCommand implements Callable<Integer> {
     return ExitCode.DONE;
   }
 
-  private int leave(Dismissal dismissal) {
+  private int exitAfterRemoval(NodeStopReason dismissal) {
     if (!dismissal.removed()) {
       throw CommandFailure.badConfiguration(dismissal.message(), "");
     }
@@ -307,11 +309,11 @@ public final class NodeCommand implements Callable<Integer> {
     return new NodeInstance(cluster, self, resources, chaos, new ProcessTerminator(self.name()));
   }
 
-  private void printLostGroups(List<ClusterConfig.Group> lost) {
-    if (!lost.isEmpty()) {
+  private void printGroupsWithoutData(List<ClusterConfig.Group> groupsWithoutData) {
+    if (!groupsWithoutData.isEmpty()) {
       terminal.line(
           "It has no data of %s and waits for the other members to send it."
-              .formatted(ClusterConfig.Group.names(lost, ", ")));
+              .formatted(ClusterConfig.Group.names(groupsWithoutData, ", ")));
       terminal.line(
           "Is the whole cluster new? Then start its other nodes too, and run once:"
               + " flotilla init"
@@ -326,7 +328,7 @@ public final class NodeCommand implements Callable<Integer> {
   private boolean isLocal() {
     return clusterOption
         .file()
-        .map(file -> !supervised && DataDirectory.maintains(file))
+        .map(file -> !supervised && DataDirectory.isManaged(file))
         .orElse(true);
   }
 
@@ -340,16 +342,17 @@ public final class NodeCommand implements Callable<Integer> {
     }
   }
 
-  private ClusterConfig.Node self(ClusterConfig cluster, String wanted) {
+  private ClusterConfig.Node findNode(ClusterConfig cluster, String nodeName) {
     List<String> names = cluster.nodes().stream().map(ClusterConfig.Node::name).toList();
     return cluster
-        .node(wanted)
+        .node(nodeName)
         // In a plain list of peers, a node is identified by its number.
-        .or(() -> cluster.node("n" + wanted))
+        .or(() -> cluster.node("n" + nodeName))
         .orElseThrow(() ->
             CommandFailure.badConfiguration(
                 "%s has no node %s%s."
-                    .formatted(clusterOption.configFile(), wanted, DidYouMean.hint(wanted, names)),
+                    .formatted(
+                        clusterOption.configFile(), nodeName, DidYouMean.hint(nodeName, names)),
                 "It names %s. For a new node, add --grpc HOST:PORT or --zone ZONE."
                     .formatted(String.join(", ", names))));
   }

@@ -27,7 +27,7 @@ final class ReadyScreen {
    * The maximum number of groups that are listed for a node. With more groups, the table shows
    * counts instead.
    */
-  private static final int MAX_NAMED = 4;
+  private static final int MAX_LISTED_GROUPS = 4;
 
   private final ProcessFile file;
   private final Path directory;
@@ -37,7 +37,7 @@ final class ReadyScreen {
     this.directory = directory;
   }
 
-  String balancer() {
+  String balancerUrl() {
     return file.url(file.balancer().http());
   }
 
@@ -52,20 +52,20 @@ final class ReadyScreen {
     terminal.line();
     terminal.line(
         "%s   balancer %s (pid %d)   data %s"
-            .formatted(headline, terminal.bold(balancer()), file.balancer().pid(), directory));
+            .formatted(headline, terminal.bold(balancerUrl()), file.balancer().pid(), directory));
     terminal.line();
-    terminal.line("Dashboard: " + balancer() + "/");
+    terminal.line("Dashboard: " + balancerUrl() + "/");
     file.rootToken().ifPresent(token -> terminal.line("  its token: cat " + token));
     String etcd = file.balancer().etcd();
-    String use = etcd == null ? file.balancer().etcdProblem() : etcdCall(etcd);
-    if (use != null) {
-      terminal.line("etcd:      " + use);
+    String etcdText = etcd == null ? file.balancer().etcdProblem() : etcdExample(etcd);
+    if (etcdText != null) {
+      terminal.line("etcd:      " + etcdText);
     }
     String redis = file.balancer().redis();
-    String redisUse =
+    String redisText =
         redis == null ? file.balancer().redisProblem() : redisCli(redis) + " set greeting hello";
-    if (redisUse != null) {
-      terminal.line("Redis:     " + redisUse);
+    if (redisText != null) {
+      terminal.line("Redis:     " + redisText);
     }
     String stale = file.balancer().redisStale();
     if (stale != null) {
@@ -80,14 +80,14 @@ final class ReadyScreen {
         + (port.host().equals("127.0.0.1") ? "" : " -h " + port.host())
         + " -p "
         + port.port()
-        + (file.adminFiles().isPresent() ? " --tls" + certificates() : "");
+        + (file.adminFiles().isPresent() ? " --tls" + tlsArguments() : "");
   }
 
   /** Returns an example command for the etcd API, which uses curl if etcdctl is not installed. */
-  private String etcdCall(String address) {
+  private String etcdExample(String address) {
     return StartScript.isOnPath("etcdctl")
         ? "etcdctl"
-            + certificates()
+            + tlsArguments()
             + " --endpoints "
             + (file.adminFiles().isPresent() ? file.url(address) : address)
             + " put greeting hello"
@@ -101,11 +101,11 @@ final class ReadyScreen {
    * Returns the {@code curl} command, with the admin certificate's options if the cluster uses TLS.
    */
   String curl() {
-    return "curl" + certificates();
+    return "curl" + tlsArguments();
   }
 
   /** Returns the TLS options, which are the same for curl, etcdctl and redis-cli. */
-  private String certificates() {
+  private String tlsArguments() {
     return file.adminFiles()
         .map(files ->
             " --cacert %s --cert %s --key %s"
@@ -120,7 +120,7 @@ final class ReadyScreen {
       List<String> groups = view == null ? groups(node) : groups(view, node.id());
       table.row(
           node.name(),
-          groups.size() > MAX_NAMED ? groups.size() + " groups" : String.join(",", groups),
+          groups.size() > MAX_LISTED_GROUPS ? groups.size() + " groups" : String.join(",", groups),
           node.grpc(),
           node.http(),
           node.pid(),
@@ -159,7 +159,7 @@ final class ReadyScreen {
       return ClusterTable.role(terminal, states.getFirst());
     }
     Stream<String> names = states.stream().map(state -> state.name().toLowerCase(Locale.ROOT));
-    if (states.size() <= MAX_NAMED) {
+    if (states.size() <= MAX_LISTED_GROUPS) {
       return names.collect(Collectors.joining(","));
     }
     Map<String, Long> counts =
@@ -180,7 +180,7 @@ final class ReadyScreen {
         "readyMillis", readyMillis,
         "cluster", file.cluster(),
         "pid", file.launcherPid(),
-        "balancer", balancer(),
+        "balancer", balancerUrl(),
         "etcd", file.balancer().etcd(),
         "redis", file.balancer().redis(),
         "redisProblem", file.balancer().redisProblem(),

@@ -77,7 +77,7 @@ public final class StartCommand implements Callable<Integer> {
   /**
    * The file that receives the background process's output, which {@code flotilla logs up} shows.
    */
-  private static final String OUTPUT = "up.out";
+  private static final String OUTPUT_FILE = "up.out";
 
   @Mixin private ClusterOption clusterOption = new ClusterOption();
 
@@ -90,7 +90,7 @@ public final class StartCommand implements Callable<Integer> {
 
   /** Starts a process that outlives this one. */
   @FunctionalInterface
-  interface Starter {
+  interface ProcessStarter {
     Process start(List<String> command, Path output) throws IOException;
   }
 
@@ -100,7 +100,10 @@ public final class StartCommand implements Callable<Integer> {
    * @param script the path of the start script, or null if it is unknown
    */
   record Dependencies(
-      @Nullable String script, Starter starter, RunningLauncher.Locks locks, Poller poller) {}
+      @Nullable String script,
+      ProcessStarter starter,
+      RunningLauncher.LockProbe locks,
+      Poller poller) {}
 
   public StartCommand(Terminal terminal) {
     this(
@@ -123,11 +126,11 @@ public final class StartCommand implements Callable<Integer> {
     up.overrides(); // Fails early if an argument is not KEY=VALUE.
     DataDirectory directory = new DataDirectory(clusterOption.directory());
     LocalLayout layout = up.layout(directory);
-    Path log = directory.path().resolve("logs").resolve(OUTPUT);
+    Path log = directory.path().resolve("logs").resolve(OUTPUT_FILE);
     Optional<RunningLauncher> running =
         RunningLauncher.find(directory.path(), dependencies.locks());
     ProcessFile file =
-        running.isPresent() ? alreadyRunning(running.get()) : start(layout, directory, log);
+        running.isPresent() ? awaitRunningCluster(running.get()) : start(layout, directory, log);
     long millis = (dependencies.poller().nanoTime() - startNanos) / 1_000_000;
     ReadyScreen screen = new ReadyScreen(file, directory.path());
     if (output.json()) {
@@ -147,14 +150,14 @@ public final class StartCommand implements Callable<Integer> {
 
   private String headline(boolean alreadyRunning, long millis) {
     if (!alreadyRunning) {
-      return terminal.green("Ready") + " in " + UpCommand.seconds(millis);
+      return terminal.green("Ready") + " in " + UpCommand.formatSeconds(millis);
     }
     return terminal.green("Already running")
-        + (up.isPlain() ? "" : " as it was started; the options given here change nothing");
+        + (up.usesDefaults() ? "" : " as it was started; the options given here change nothing");
   }
 
-  private ProcessFile alreadyRunning(RunningLauncher launcher) throws InterruptedException {
-    if (up.restore.isWanted()) {
+  private ProcessFile awaitRunningCluster(RunningLauncher launcher) throws InterruptedException {
+    if (up.restore.isRequested()) {
       throw CommandFailure.badConfiguration(
           "Nothing was changed: a cluster runs from this directory (pid " + launcher.pid() + ").",
           "Restore into another --data-dir, or stop it and add --fresh.");
@@ -164,32 +167,33 @@ public final class StartCommand implements Callable<Integer> {
           "The cluster runs (pid " + launcher.pid() + "); its data cannot be deleted.",
           "Stop it first: flotilla stop" + clusterOption.argument());
     }
-    Supplier<ProcessFile> now =
+    Supplier<ProcessFile> currentFile =
         () -> ProcessFile.read(launcher.directory()).orElse(launcher.file());
     String balancer = launcher.file().balancer().http();
     if (!dependencies
         .poller()
         .until(
-            () -> now.get().hasStarted() && HttpProbe.isReady(balancer),
+            () -> currentFile.get().hasStarted() && HttpProbe.isReady(balancer),
             RUNNING_TIMEOUT,
             POLL_MILLIS)) {
-      throw notReady(now.get());
+      throw notReady(currentFile.get());
     }
-    return now.get();
+    return currentFile.get();
   }
 
   private CommandFailure notReady(ProcessFile file) {
-    String runs = "The cluster runs (pid " + file.launcherPid() + "), but ";
+    String prefix = "The cluster runs (pid " + file.launcherPid() + "), but ";
     String cluster = clusterOption.argument();
     if (!file.hasStarted()) {
       return CommandFailure.noQuorum(
-          runs + "it is still starting.", "See: flotilla logs -f" + cluster);
+          prefix + "it is still starting.", "See: flotilla logs -f" + cluster);
     }
     return file.balancer().pid() == 0
         ? CommandFailure.noQuorum(
-            runs + "its balancer has ended.", "Start that again with: flotilla balancer" + cluster)
+            prefix + "its balancer has ended.",
+            "Start that again with: flotilla balancer" + cluster)
         : CommandFailure.noQuorum(
-            runs + "not every group has a leader.", "See: flotilla status" + cluster);
+            prefix + "not every group has a leader.", "See: flotilla status" + cluster);
   }
 
   private ProcessFile start(LocalLayout layout, DataDirectory directory, Path log)
@@ -200,7 +204,7 @@ public final class StartCommand implements Callable<Integer> {
       var _ = up.checkRestore(directory);
       // Delete the data here: the new process would delete its own output file.
       try (DirectoryLock _ = directory.lock(DataDirectory.LOCK_TIMEOUT)) {
-        if (UpCommand.clearFor(up, directory) && !output.json()) {
+        if (UpCommand.validateAndClear(up, directory) && !output.json()) {
           terminal.line("Deleted the data in " + directory.path());
         }
       }
@@ -210,15 +214,15 @@ public final class StartCommand implements Callable<Integer> {
     command.addAll(up.arguments(directory.path()));
     long startMillis = System.currentTimeMillis();
     Process process = dependencies.starter().start(command, log);
-    ProcessFile file = await(process, startMillis, directory.path(), log);
+    ProcessFile file = awaitReady(process, startMillis, directory.path(), log);
     repeatWarnings(log);
     if (file.certificates() != null) {
       RootToken.await(
               ClusterYaml.read(directory.configFile(), up.overrides()), dependencies.poller())
-          .ifPresent(terminal::problem);
+          .ifPresent(terminal::printErr);
     } else if (up.isExposed()) {
       // flotilla up prints this warning only to its output file.
-      terminal.problem(UpCommand.INSECURE);
+      terminal.printErr(UpCommand.INSECURE_WARNING);
     }
     return file;
   }
@@ -228,15 +232,15 @@ public final class StartCommand implements Callable<Integer> {
     if (Files.exists(log)) {
       new String(Files.readAllBytes(log), StandardCharsets.UTF_8)
           .lines()
-          .filter(line -> line.startsWith("warning: ") && !line.equals(UpCommand.INSECURE))
+          .filter(line -> line.startsWith("warning: ") && !line.equals(UpCommand.INSECURE_WARNING))
           .distinct()
-          .forEach(terminal::problem);
+          .forEach(terminal::printErr);
     }
   }
 
-  private ProcessFile await(Process process, long startMillis, Path directory, Path log)
+  private ProcessFile awaitReady(Process process, long startMillis, Path directory, Path log)
       throws IOException, InterruptedException {
-    terminal.whenInterrupted(
+    terminal.setInterruptNotice(
         "The cluster goes on starting. See: flotilla logs -f%1$s. To end it: flotilla stop%1$s"
             .formatted(clusterOption.argument()));
     if (!output.json()) {
@@ -249,19 +253,19 @@ public final class StartCommand implements Callable<Integer> {
             () -> {
               long seconds = (poller.nanoTime() - startNanos) / 1_000_000_000L;
               terminal.progress("waiting for the cluster, " + seconds + " s");
-              return written(directory, process.pid(), startMillis)
+              return readCurrentProcessFile(directory, process.pid(), startMillis)
                   .filter(ProcessFile::hasStarted)
                   .filter(_ -> !new DataDirectory(directory).isRestoring())
                   .filter(file -> HttpProbe.isReady(file.balancer().http()));
             },
             file -> file.isPresent() || !process.isAlive(),
-            up.restore.isWanted() ? RESTORE_TIMEOUT : READY_TIMEOUT,
+            up.restore.isRequested() ? RESTORE_TIMEOUT : READY_TIMEOUT,
             POLL_MILLIS);
     if (ready.isPresent()) {
       return ready.get();
     }
     if (!process.isAlive()) {
-      throw ended(process.exitValue(), log);
+      throw earlyExitFailure(process.exitValue(), log);
     }
     throw CommandFailure.noQuorum(
         "The cluster is not ready after %d s; process %d keeps trying."
@@ -270,7 +274,8 @@ public final class StartCommand implements Callable<Integer> {
   }
 
   /** Reads {@code cluster.json}, ignoring a stale file from an earlier run. */
-  private static Optional<ProcessFile> written(Path directory, long pid, long startMillis) {
+  private static Optional<ProcessFile> readCurrentProcessFile(
+      Path directory, long pid, long startMillis) {
     try {
       return ProcessFile.read(directory)
           .filter(file -> file.launcherPid() == pid || file.startedMillis() >= startMillis);
@@ -279,7 +284,7 @@ public final class StartCommand implements Callable<Integer> {
     }
   }
 
-  private static CommandFailure ended(int status, Path log) throws IOException {
+  private static CommandFailure earlyExitFailure(int status, Path log) throws IOException {
     StringBuilder message = new StringBuilder("flotilla up ").append(ExitCode.describe(status));
     message.append(" before the cluster was ready.");
     List<String> lines = Files.exists(log) ? Files.readAllLines(log) : List.of();

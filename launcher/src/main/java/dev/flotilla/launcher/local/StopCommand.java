@@ -36,7 +36,7 @@ import picocli.CommandLine.Option;
       "  flotilla stop --kill                by force, if it has not ended after 10 seconds"
     })
 public final class StopCommand implements Callable<Integer> {
-  private static final Duration END_TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration KILL_TIMEOUT = Duration.ofSeconds(5);
   private static final long POLL_MILLIS = 50;
 
@@ -51,14 +51,14 @@ public final class StopCommand implements Callable<Integer> {
   private boolean kill;
 
   private final Terminal terminal;
-  private final RunningLauncher.Locks locks;
+  private final RunningLauncher.LockProbe locks;
   private final Poller poller;
 
   public StopCommand(Terminal terminal) {
     this(terminal, RunningLauncher::lockHolder, Poller.SYSTEM);
   }
 
-  StopCommand(Terminal terminal, RunningLauncher.Locks locks, Poller poller) {
+  StopCommand(Terminal terminal, RunningLauncher.LockProbe locks, Poller poller) {
     this.terminal = terminal;
     this.locks = locks;
     this.poller = poller;
@@ -76,20 +76,20 @@ public final class StopCommand implements Callable<Integer> {
     long pid = launcher.pid();
     long startNanos = poller.nanoTime();
     // SIGTERM has the same effect as Ctrl-C.
-    if (!launcher.process().destroy() && !launcher.hasEnded()) {
+    if (!launcher.process().destroy() && !launcher.hasExited()) {
       throw CommandFailure.failed(
           "The system does not let this user end process " + pid + ".",
           "Stop it as the user who started it.");
     }
-    terminal.whenInterrupted("The cluster goes on stopping. Repeat the command to wait for it.");
-    boolean ended = poller.until(launcher::hasEnded, END_TIMEOUT, POLL_MILLIS);
+    terminal.setInterruptNotice("The cluster goes on stopping. Repeat the command to wait for it.");
+    boolean exited = poller.until(launcher::hasExited, EXIT_TIMEOUT, POLL_MILLIS);
     boolean killed = false;
-    if (!ended && kill) {
+    if (!exited && kill) {
       killed = launcher.process().destroyForcibly();
-      ended = poller.until(launcher::hasEnded, KILL_TIMEOUT, POLL_MILLIS);
+      exited = poller.until(launcher::hasExited, KILL_TIMEOUT, POLL_MILLIS);
     }
     long millis = (poller.nanoTime() - startNanos) / 1_000_000;
-    if (!ended) {
+    if (!exited) {
       throw CommandFailure.failed(
           "Process " + pid + " has not ended after " + millis + " ms.",
           kill

@@ -1,17 +1,17 @@
 package dev.flotilla.launcher.local;
 
 import dev.flotilla.control.upgrade.UpgradeReport;
-import dev.flotilla.launcher.certs.CertificateFolder;
+import dev.flotilla.launcher.certs.CertificateDirectory;
 import dev.flotilla.launcher.certs.CertificateNames;
 import dev.flotilla.launcher.certs.RootToken;
 import dev.flotilla.launcher.chaos.LocalCluster;
+import dev.flotilla.launcher.cluster.AotTrainingRun;
 import dev.flotilla.launcher.cluster.DataDirectory;
 import dev.flotilla.launcher.cluster.HttpProbe;
 import dev.flotilla.launcher.cluster.JvmCluster;
 import dev.flotilla.launcher.cluster.Poller;
 import dev.flotilla.launcher.cluster.Preflight;
 import dev.flotilla.launcher.cluster.ProcessFile;
-import dev.flotilla.launcher.cluster.Rehearsal;
 import dev.flotilla.launcher.cluster.SettingWarnings;
 import dev.flotilla.launcher.cluster.StartScript;
 import dev.flotilla.launcher.cluster.Supervisor;
@@ -78,7 +78,7 @@ import picocli.CommandLine.Option;
 public final class UpCommand implements Callable<Integer> {
   private static final Logger LOG = LoggerFactory.getLogger(UpCommand.class);
 
-  static final String INSECURE =
+  static final String INSECURE_WARNING =
       "warning: insecure: everybody who reaches the ports reads and changes everything";
 
   private static final Duration READY_TIMEOUT = Duration.ofMinutes(3);
@@ -116,22 +116,22 @@ public final class UpCommand implements Callable<Integer> {
     if (options.processes) {
       StartScript.require(StartScript.path(), "--processes"); // Fails before anything is deleted.
     }
-    DataDirectory.Restoring backup = options.checkRestore(directory);
-    if (options.fresh && clearFor(options, directory)) {
+    DataDirectory.RestoreSpec backup = options.checkRestore(directory);
+    if (options.fresh && validateAndClear(options, directory)) {
       String deleted = "Deleted the data in " + directory.path();
       output.print(terminal, Json.object("message", deleted), deleted);
     }
     if (backup != null) {
       directory.prepareRestore(layout, backup);
     }
-    ClusterConfig wanted = directory.prepare(layout, options.secure, overrides);
-    String etcdProblem = etcdProblem(wanted);
-    LocalRedis redis = LocalRedis.choose(checked(wanted, etcdProblem), overrides);
+    ClusterConfig requested = directory.prepare(layout, options.secure, overrides);
+    String etcdProblem = etcdProblem(requested);
+    LocalRedisPort redis = LocalRedisPort.choose(checkAddresses(requested, etcdProblem), overrides);
     ClusterConfig config = redis.config();
-    CertificateFolder.createLocal(config, () -> CertificateNames.all(config));
+    CertificateDirectory.createLocal(config, () -> CertificateNames.all(config));
     Preflight.requireDiskSpace(directory.path());
     StopSignals signals =
-        ServerStart.begin(
+        ServerStartup.begin(
             terminal,
             config,
             directory.path(),
@@ -140,20 +140,20 @@ public final class UpCommand implements Callable<Integer> {
             false,
             supervised);
     CurrentLayout known = CurrentLayout.lastKnown(config);
-    ClusterConfig current = config.with(known.config().groups(), known.remainingOf(config));
+    ClusterConfig current = config.with(known.config().groups(), known.remainingNodes(config));
     if (!output.json()) {
       Banner.print(terminal, Version.text(), describeLayout(current));
     }
     if (config.isInsecure()) {
-      terminal.problem(INSECURE);
+      terminal.printErr(INSECURE_WARNING);
     }
-    warnOfIgnoredSettings(current);
+    warnAboutIgnoredSettings(current);
     if (backup == null) {
-      warnOfLostData(current);
+      warnAboutLostData(current);
     }
     ProcessFile.PortProblems problems = new ProcessFile.PortProblems(etcdProblem, redis.problem());
     try (Supervisor supervisor =
-        new Supervisor(directory, config, overrides.ofNodes(), terminal, signals, problems)) {
+        new Supervisor(directory, config, overrides.inheritable(), terminal, signals, problems)) {
       start(supervisor, config, directory);
       if (backup != null
           && !options.restore.run(
@@ -174,9 +174,10 @@ public final class UpCommand implements Callable<Integer> {
    *
    * @throws CommandFailure if an address is in use, or is exposed without TLS or {@code --insecure}
    */
-  private static ClusterConfig checked(ClusterConfig wanted, @Nullable String etcdProblem) {
+  private static ClusterConfig checkAddresses(
+      ClusterConfig requested, @Nullable String etcdProblem) {
     ClusterConfig config =
-        etcdProblem == null ? wanted : wanted.with(wanted.balancer().withEtcd(null));
+        etcdProblem == null ? requested : requested.with(requested.balancer().withEtcd(null));
     Preflight.requireProtected(config);
     Preflight.requireFreePorts(config, "Stop that program, or choose another address with --set.");
     return config;
@@ -193,10 +194,10 @@ public final class UpCommand implements Callable<Integer> {
     ClusterConfig.Endpoint etcd = config.balancer().etcd();
     return etcd == null
         ? null
-        : Preflight.holder(etcd.listen())
-            .map(holder ->
+        : Preflight.describePortOwner(etcd.listen())
+            .map(owner ->
                 "none, because port %d is %s; choose another with --set balancer.etcd=HOST:PORT"
-                    .formatted(etcd.listen().port(), holder))
+                    .formatted(etcd.listen().port(), owner))
             .orElse(null);
   }
 
@@ -204,30 +205,32 @@ public final class UpCommand implements Callable<Integer> {
    * Warns about nodes that have lost a group's data. Such nodes wait for a member that has the
    * data, and wait forever if there is none.
    */
-  private void warnOfLostData(ClusterConfig config) {
+  private void warnAboutLostData(ClusterConfig config) {
     for (ClusterConfig.Group group : config.groups()) {
       List<ClusterConfig.Node> hosts = config.hostsOf(group);
-      List<ClusterConfig.Node> without =
-          hosts.stream().filter(node -> HostedGroups.lostBy(config, node).contains(group)).toList();
-      if (!without.isEmpty()) {
-        terminal.problem(
+      List<ClusterConfig.Node> emptyNodes =
+          hosts.stream()
+              .filter(node -> HostedGroups.withMissingData(config, node).contains(group))
+              .toList();
+      if (!emptyNodes.isEmpty()) {
+        terminal.printErr(
             "warning: %s is initialised, but %s %s no data of it: %s"
                 .formatted(
                     group.name(),
-                    without.stream()
+                    emptyNodes.stream()
                         .map(ClusterConfig.Node::name)
                         .collect(Collectors.joining(", ")),
-                    without.size() == 1 ? "holds" : "hold",
-                    without.size() == hosts.size()
+                    emptyNodes.size() == 1 ? "holds" : "hold",
+                    emptyNodes.size() == hosts.size()
                         ? "its data is gone. Restore it, or start empty with --set bootstrap=true."
                         : "the other members will send it."));
       }
     }
   }
 
-  private void warnOfIgnoredSettings(ClusterConfig config) {
-    SettingWarnings.of(config, config.nodes()).forEach(terminal::problem);
-    ServerStart.warnOfTraceSettings(terminal);
+  private void warnAboutIgnoredSettings(ClusterConfig config) {
+    SettingWarnings.of(config, config.nodes()).forEach(terminal::printErr);
+    ServerStartup.warnAboutTraceSettings(terminal);
     for (String variable :
         List.of(
             "FLOTILLA_NODE_ZONE",
@@ -235,7 +238,7 @@ public final class UpCommand implements Callable<Integer> {
             "FLOTILLA_NODE_HTTP",
             "FLOTILLA_NODE_LISTEN")) {
       if (!options.processes && !System.getenv().getOrDefault(variable, "").isEmpty()) {
-        terminal.problem(
+        terminal.printErr(
             SettingWarnings.noEffect(variable, "the whole cluster runs in one process"));
       }
     }
@@ -247,22 +250,23 @@ public final class UpCommand implements Callable<Integer> {
     if (options.processes) {
       String script = StartScript.require(StartScript.path(), "--processes");
       supervisor.start(
-          new Supervisor.Commands(script, options.childArguments(), balancerArguments(config)));
+          new Supervisor.ChildCommands(
+              script, options.childArguments(), balancerArguments(config)));
     } else {
       supervisor.start(
           JvmCluster.start(
               config,
               options.chaos,
-              new BalancerInstance.Operator(
+              new BalancerInstance.DashboardOptions(
                   options.chaos ? new LocalCluster(directory.path()) : null, options.grafana),
               new ProcessTerminator("The whole cluster, which shares this process,")));
     }
   }
 
   /** Like {@link #clear}, but first validates the options of the new cluster. */
-  static boolean clearFor(UpOptions options, DataDirectory directory) throws IOException {
+  static boolean validateAndClear(UpOptions options, DataDirectory directory) throws IOException {
     ClusterConfig next = directory.preview(options.layout(), options.secure, options.overrides());
-    LocalRedis.requireFree(checked(next, etcdProblem(next)));
+    LocalRedisPort.requireFree(checkAddresses(next, etcdProblem(next)));
     return clear(directory);
   }
 
@@ -271,7 +275,7 @@ public final class UpCommand implements Callable<Integer> {
    * directory's lock.
    */
   static boolean clear(DataDirectory directory) throws IOException {
-    Optional<ClusterConfig> stored = directory.stored();
+    Optional<ClusterConfig> stored = directory.storedConfig();
     if (stored.isPresent()) {
       // A port in use may belong to a manually started node that still needs its files.
       Preflight.requireFreePorts(
@@ -289,7 +293,7 @@ public final class UpCommand implements Callable<Integer> {
       arguments.addAll(List.of("--set", "balancer.etcd="));
     }
     if (config.balancer().redis() == null) {
-      arguments.addAll(List.of("--set", LocalRedis.KEY + "="));
+      arguments.addAll(List.of("--set", LocalRedisPort.SETTING + "="));
     }
     if (options.grafana != null) {
       arguments.addAll(List.of("--grafana", options.grafana));
@@ -305,49 +309,51 @@ public final class UpCommand implements Callable<Integer> {
       StopSignals signals,
       long startNanos)
       throws IOException, InterruptedException {
-    Readiness found =
+    Readiness readiness =
         Readiness.await(
             config,
             READY_TIMEOUT,
-            () -> signals.isRequested() || supervisor.hasChildEnded(),
+            () -> signals.isRequested() || supervisor.hasChildExited(),
             terminal::progress);
-    if (found.serves()) {
-      finalizeUpgrade(config, directory, found);
+    if (readiness.isReady()) {
+      finalizeUpgrade(config, directory, readiness);
       directory.markBootstrapped();
-      RootToken.createMissing(config).ifPresent(terminal::problem);
+      RootToken.createIfMissing(config).ifPresent(terminal::printErr);
       supervisor.markReady();
       long millis = (System.nanoTime() - startNanos) / 1_000_000;
-      ReadyScreen screen = new ReadyScreen(supervisor.file(), directory.path());
+      ReadyScreen screen = new ReadyScreen(supervisor.processFile(), directory.path());
       if (output.json()) {
         terminal.line(Json.text(screen.document(millis)));
       } else {
-        screen.print(terminal, terminal.green("Ready") + " in " + seconds(millis), found.view());
+        screen.print(
+            terminal, terminal.green("Ready") + " in " + formatSeconds(millis), readiness.view());
         printExamples(screen, config);
       }
-      if (Rehearsal.isWanted()) {
+      if (AotTrainingRun.isRequested()) {
         ClusterConfig.Endpoint etcd = config.balancer().etcd();
-        new Rehearsal(screen.balancer(), etcd == null ? null : "http://" + etcd.advertise()).run();
+        new AotTrainingRun(screen.balancerUrl(), etcd == null ? null : "http://" + etcd.advertise())
+            .run();
         signals.stop("the rehearsal is over");
       } else {
-        StartScript.makeStartCache();
+        StartScript.buildAotCache();
       }
     } else if (!signals.isRequested()) {
       throw CommandFailure.noQuorum(
           "Not ready after %d s: %s."
               .formatted(
                   Duration.ofNanos(System.nanoTime() - startNanos).toSeconds(),
-                  found.notReadyReason()),
-          (supervisor.hasChildEnded()
+                  readiness.notReadyReason()),
+          (supervisor.hasChildExited()
                   ? "A process has ended, and its log says why. "
-                  : found.mayBeSlow() ? "The machine may be too busy for so many nodes. " : "")
+                  : readiness.mayBeSlow() ? "The machine may be too busy for so many nodes. " : "")
               + "The logs are in "
               + config.logDirectory()
               + ".");
     }
-    String why = signals.await();
-    LOG.info("event=stopping why=\"{}\"", why);
-    if (why.equals(Supervisor.ALL_ENDED)) {
-      terminal.problem(
+    String reason = signals.await();
+    LOG.info("event=stopping why=\"{}\"", reason);
+    if (reason.equals(Supervisor.ALL_EXITED)) {
+      terminal.printErr(
           "error: no process of the cluster is left. The same command starts it again;"
               + " every write that was answered is on the disks.");
       return ExitCode.FAILED;
@@ -355,7 +361,7 @@ public final class UpCommand implements Callable<Integer> {
     if (!output.json()) {
       terminal.line();
       terminal.line(
-          why + ": transferring leaderships, flushing, stopping. Ctrl-C again ends at once.");
+          reason + ": transferring leaderships, flushing, stopping. Ctrl-C again ends at once.");
     }
     return ExitCode.DONE;
   }
@@ -365,13 +371,13 @@ public final class UpCommand implements Callable<Integer> {
    * new formats). All processes of the directory run this release, so compatibility with an older
    * release need not be kept.
    */
-  private void finalizeUpgrade(ClusterConfig config, DataDirectory directory, Readiness found)
+  private void finalizeUpgrade(ClusterConfig config, DataDirectory directory, Readiness readiness)
       throws IOException, InterruptedException {
     boolean isNew =
         config.bootstrap()
             && DataDirectory.formats(config).stream()
                 .noneMatch(format -> format >= Levels.V0_1 && format < Levels.NEWEST);
-    if (isNew || new UpgradeReport(found.view()).level() >= Levels.NEWEST) {
+    if (isNew || new UpgradeReport(readiness.view()).level() >= Levels.NEWEST) {
       return;
     }
     try (ClusterConnection cluster = new ClusterConnection(config, UPGRADE_TIMEOUT, false)) {
@@ -387,7 +393,7 @@ public final class UpCommand implements Callable<Integer> {
       String balancer = config.balancer().advertise().toString();
       Poller.SYSTEM.until(() -> HttpProbe.isReady(balancer), UPGRADE_TIMEOUT, 100);
     } catch (CommandFailure e) {
-      terminal.problem(
+      terminal.printErr(
           "warning: "
               + e.text()
               + " Later, run: flotilla upgrade finalize"
@@ -396,7 +402,7 @@ public final class UpCommand implements Callable<Integer> {
   }
 
   /** Formats a duration, as in {@code 5.0 s}. */
-  static String seconds(long millis) {
+  static String formatSeconds(long millis) {
     return String.format(Locale.ROOT, "%.1f s", millis / 1e3);
   }
 
@@ -405,7 +411,7 @@ public final class UpCommand implements Callable<Integer> {
     for (String request : List.of("SET|greeting|hello", "GET|greeting|", "DELETE|greeting|")) {
       terminal.line(
           "  %s -d key=greeting --data-urlencode 'request=%s' %s/request"
-              .formatted(screen.curl(), request, screen.balancer()));
+              .formatted(screen.curl(), request, screen.balancerUrl()));
     }
     terminal.line();
     terminal.line(
@@ -420,15 +426,15 @@ public final class UpCommand implements Callable<Integer> {
 
   private void stop(Supervisor supervisor) {
     long startNanos = System.nanoTime();
-    boolean orderly = supervisor.stop();
+    boolean clean = supervisor.stop();
     long millis = (System.nanoTime() - startNanos) / 1_000_000;
-    LOG.info("event=stopped orderly={} millis={}", orderly, millis);
+    LOG.info("event=stopped orderly={} millis={}", clean, millis);
     if (!output.json()) {
       terminal.line(
           "Stopped in %d ms%s"
               .formatted(
                   millis,
-                  orderly
+                  clean
                       ? "."
                       : "; not everything was flushed in time, the next start replays the log."));
     }

@@ -28,7 +28,8 @@ public final class UpOptions {
   private static final Set<String> HANDLED_BY_START = Set.of("--data-dir", "--fresh", "--output");
 
   /** The options that conflict with {@code --single}. */
-  private static final List<String> SHAPE = List.of("--groups", "--nodes-per-group", "--nodes");
+  private static final List<String> TOPOLOGY_OPTIONS =
+      List.of("--groups", "--nodes-per-group", "--nodes");
 
   @Spec(Spec.Target.MIXEE)
   private CommandSpec command = CommandSpec.create();
@@ -109,31 +110,32 @@ public final class UpOptions {
    * @throws CommandFailure if an argument is not KEY=VALUE
    */
   Overrides overrides() {
-    return set.overrides(exposure());
+    return set.overrides(exposeSettings());
   }
 
   /**
    * Returns the settings that {@code --expose} expands to. The settings are not persisted, so the
    * next start is not exposed. Addresses that the user has set are left unchanged.
    */
-  private List<String> exposure() {
+  private List<String> exposeSettings() {
     List<String> settings = new ArrayList<>();
     if (expose) {
-      settings.addAll(onEveryAddress("balancer.http", basePort));
-      LocalLayout.redisBeside(basePort)
-          .ifPresent(
-              redis -> settings.addAll(onEveryAddress(LocalRedis.KEY, redis.listen().port())));
+      settings.addAll(listenOnAllInterfaces("balancer.http", basePort));
+      LocalLayout.defaultRedisEndpoint(basePort)
+          .ifPresent(redis ->
+              settings.addAll(
+                  listenOnAllInterfaces(LocalRedisPort.SETTING, redis.listen().port())));
     }
     return settings;
   }
 
-  private List<String> onEveryAddress(String key, int port) {
-    Overrides given = set.overrides();
-    if (given.sets(key) || given.sets(key + ".listen")) {
+  private List<String> listenOnAllInterfaces(String key, int port) {
+    Overrides explicit = set.overrides();
+    if (explicit.contains(key) || explicit.contains(key + ".listen")) {
       return List.of();
     }
     String listen = key + ".listen=0.0.0.0:" + port;
-    return given.sets(key + ".advertise")
+    return explicit.contains(key + ".advertise")
         ? List.of(listen)
         : List.of(listen, key + ".advertise=127.0.0.1:" + port);
   }
@@ -141,7 +143,7 @@ public final class UpOptions {
   /** Returns the options to pass to every child process. */
   List<String> childArguments() {
     List<String> arguments = new ArrayList<>(set.arguments());
-    exposure().forEach(setting -> arguments.addAll(List.of("--set", setting)));
+    exposeSettings().forEach(setting -> arguments.addAll(List.of("--set", setting)));
     if (chaos) {
       arguments.add("--enable-chaos");
     }
@@ -157,7 +159,9 @@ public final class UpOptions {
     Optional<LocalLayout> stored = fresh || single ? Optional.empty() : directory.storedLayout();
     return stored
         .filter(this::agreesWith)
-        .map(kept -> new LocalLayout(basePort, kept.groups(), kept.nodesPerGroup(), kept.nodes()))
+        .map(existing ->
+            new LocalLayout(
+                basePort, existing.groups(), existing.nodesPerGroup(), existing.nodes()))
         .orElseGet(this::layout);
   }
 
@@ -176,8 +180,8 @@ public final class UpOptions {
    */
   LocalLayout layout() {
     if (single) {
-      for (OptionSpec option : given()) {
-        if (SHAPE.contains(option.longestName())) {
+      for (OptionSpec option : forwardedOptions()) {
+        if (TOPOLOGY_OPTIONS.contains(option.longestName())) {
           throw CommandFailure.usage(
               "--single is one node with one group, so it takes no " + option.longestName() + ".",
               "Leave out one of the two.");
@@ -185,24 +189,24 @@ public final class UpOptions {
       }
       return new LocalLayout(basePort, 1, 1);
     }
-    Integer all = nodes;
-    return all == null
+    Integer totalNodes = nodes;
+    return totalNodes == null
         ? new LocalLayout(basePort, groups, nodesPerGroup)
-        : new LocalLayout(basePort, groups, nodesPerGroup, all);
+        : new LocalLayout(basePort, groups, nodesPerGroup, totalNodes);
   }
 
   boolean isExposed() {
     return expose;
   }
 
-  boolean isPlain() {
-    return given().isEmpty();
+  boolean usesDefaults() {
+    return forwardedOptions().isEmpty();
   }
 
   /** Returns the arguments of the equivalent {@code flotilla up} command. */
   List<String> arguments(Path dataDirectory) {
     List<String> arguments = new ArrayList<>(List.of("up", "--data-dir", dataDirectory.toString()));
-    for (OptionSpec option : given()) {
+    for (OptionSpec option : forwardedOptions()) {
       for (String value : option.originalStringValues()) {
         arguments.add(option.longestName());
         if (option.arity().max() > 0) {
@@ -217,7 +221,7 @@ public final class UpOptions {
    * Returns the specified options that are forwarded to {@code flotilla up}. A flag that is set to
    * false counts as not specified.
    */
-  private List<OptionSpec> given() {
+  private List<OptionSpec> forwardedOptions() {
     return command.commandLine().getParseResult().matchedOptions().stream()
         .filter(option -> !HANDLED_BY_START.contains(option.longestName()))
         .filter(option -> !Boolean.FALSE.equals(option.getValue()))
@@ -229,7 +233,7 @@ public final class UpOptions {
    * Validates {@code --restore} and its backup, and returns null if the option is absent; see
    * {@link LocalRestore#check}.
    */
-  DataDirectory.@Nullable Restoring checkRestore(DataDirectory directory)
+  DataDirectory.@Nullable RestoreSpec checkRestore(DataDirectory directory)
       throws IOException, InterruptedException {
     return restore.check(
         directory,

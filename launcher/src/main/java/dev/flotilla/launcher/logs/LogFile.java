@@ -30,7 +30,7 @@ final class LogFile implements Closeable {
   /** The maximum length of a line. A longer line is returned in pieces. */
   private static final int MAX_LINE_BYTES = 1 << 20;
 
-  private static final int MAX_OLD_FILES = 9;
+  private static final int MAX_ROTATED_FILES = 9;
 
   /** Matches the timestamp at the start of a line, or in an audit event's field {@code at}. */
   private static final Pattern TIME =
@@ -38,26 +38,26 @@ final class LogFile implements Closeable {
 
   private final String name;
   private final Path path;
-  private final Predicate<String> wanted;
+  private final Predicate<String> filter;
   private final ByteBuffer chunk = ByteBuffer.allocate(CHUNK_BYTES);
 
   /** The current incomplete line. */
   private final ByteArrayOutputStream line = new ByteArrayOutputStream();
 
   private @Nullable FileChannel channel;
-  private @Nullable Object key;
-  private Instant last = Instant.MIN;
+  private @Nullable Object fileKey;
+  private Instant lastTimestamp = Instant.MIN;
 
   /**
    * Creates a reader without opening the file.
    *
    * @param name the name of the process, such as {@code n1}
-   * @param wanted selects the lines to return
+   * @param filter selects the lines to return
    */
-  LogFile(String name, Path path, Predicate<String> wanted) {
+  LogFile(String name, Path path, Predicate<String> filter) {
     this.name = name;
     this.path = path;
-    this.wanted = wanted;
+    this.filter = filter;
   }
 
   /**
@@ -68,47 +68,49 @@ final class LogFile implements Closeable {
    */
   Tail tail(int maxLines, long maxBytes, boolean follow) throws IOException {
     Deque<LogLine> lines = new ArrayDeque<>();
-    boolean isCut = addTo(lines, maxLines, maxBytes, follow);
+    boolean isTruncated = readTail(lines, maxLines, maxBytes, follow);
     String file = String.valueOf(path.getFileName());
-    for (int old = 1; old <= MAX_OLD_FILES && lines.size() < maxLines && !isCut; old++) {
-      Path before = path.resolveSibling(name + "." + old + file.substring(name.length()));
-      if (!Files.exists(before)) {
+    for (int rotation = 1;
+        rotation <= MAX_ROTATED_FILES && lines.size() < maxLines && !isTruncated;
+        rotation++) {
+      Path rotated = path.resolveSibling(name + "." + rotation + file.substring(name.length()));
+      if (!Files.exists(rotated)) {
         break;
       }
-      if (Objects.equals(key, keyOf(before))) {
+      if (Objects.equals(fileKey, fileKeyOf(rotated))) {
         continue; // This file was rotated after it was opened, so it has already been read.
       }
-      try (LogFile older = new LogFile(name, before, wanted)) {
+      try (LogFile older = new LogFile(name, rotated, filter)) {
         Deque<LogLine> earlier = new ArrayDeque<>();
-        isCut = older.addTo(earlier, maxLines - lines.size(), maxBytes, false);
+        isTruncated = older.readTail(earlier, maxLines - lines.size(), maxBytes, false);
         earlier.descendingIterator().forEachRemaining(lines::addFirst);
       }
     }
-    return new Tail(List.copyOf(lines), isCut);
+    return new Tail(List.copyOf(lines), isTruncated);
   }
 
-  private boolean addTo(Deque<LogLine> lines, int maxLines, long maxBytes, boolean follow)
+  private boolean readTail(Deque<LogLine> lines, int maxLines, long maxBytes, boolean follow)
       throws IOException {
     long bytes = 0;
-    boolean isCut = false;
-    List<LogLine> read = new ArrayList<>();
+    boolean isTruncated = false;
+    List<LogLine> chunkLines = new ArrayList<>();
     boolean more = true;
     while (more) {
-      more = read(read);
+      more = readChunk(chunkLines);
       if (!more && !follow && line.size() > 0) {
-        endLine(read);
+        endLine(chunkLines);
       }
-      for (LogLine next : read) {
+      for (LogLine next : chunkLines) {
         lines.addLast(next);
         bytes += 2L * next.text().length();
         while (lines.size() > maxLines || bytes > maxBytes) {
-          isCut |= lines.size() <= maxLines;
+          isTruncated |= lines.size() <= maxLines;
           bytes -= 2L * lines.removeFirst().text().length();
         }
       }
-      read.clear();
+      chunkLines.clear();
     }
-    return isCut;
+    return isTruncated;
   }
 
   /**
@@ -117,18 +119,19 @@ final class LogFile implements Closeable {
    */
   List<LogLine> poll() throws IOException {
     List<LogLine> lines = new ArrayList<>();
-    FileChannel before = channel;
+    FileChannel current = channel;
     // Check for rotation before reading, so that the old file is read to its end before the new
     // file is opened.
-    boolean isReplaced = before != null && Files.exists(path) && !Objects.equals(key, keyOf(path));
-    if (!read(lines) && before != null) {
+    boolean isReplaced =
+        current != null && Files.exists(path) && !Objects.equals(fileKey, fileKeyOf(path));
+    if (!readChunk(lines) && current != null) {
       if (isReplaced) {
         if (line.size() > 0) {
           endLine(lines);
         }
         close(); // The next call opens the new file.
-      } else if (before.size() < before.position()) {
-        before.position(0); // The file was truncated.
+      } else if (current.size() < current.position()) {
+        current.position(0); // The file was truncated.
         line.reset();
       }
     }
@@ -139,11 +142,11 @@ final class LogFile implements Closeable {
    * Reads one chunk and adds its lines. Returns whether the chunk was full, so that more may
    * follow.
    */
-  private boolean read(List<LogLine> lines) throws IOException {
+  private boolean readChunk(List<LogLine> lines) throws IOException {
     if (channel == null) {
       try {
         channel = FileChannel.open(path);
-        key = keyOf(path);
+        fileKey = fileKeyOf(path);
       } catch (NoSuchFileException e) {
         return false;
       }
@@ -168,9 +171,10 @@ final class LogFile implements Closeable {
     Instant time = timeOf(text);
     // Keep the timestamps monotonic, so that lines keep their order when a clock is set back, and a
     // stack trace stays with its first line.
-    last = time != null && time.isAfter(last) ? time : last;
-    if (wanted.test(text)) {
-      lines.add(new LogLine(name, last, text.endsWith("\r") ? text.stripTrailing() : text));
+    lastTimestamp = time != null && time.isAfter(lastTimestamp) ? time : lastTimestamp;
+    if (filter.test(text)) {
+      lines.add(
+          new LogLine(name, lastTimestamp, text.endsWith("\r") ? text.stripTrailing() : text));
     }
   }
 
@@ -185,7 +189,7 @@ final class LogFile implements Closeable {
   }
 
   /** Returns the file's identity, such as its inode, or null if the file system provides none. */
-  private static @Nullable Object keyOf(Path path) throws IOException {
+  private static @Nullable Object fileKeyOf(Path path) throws IOException {
     return Files.readAttributes(path, BasicFileAttributes.class).fileKey();
   }
 

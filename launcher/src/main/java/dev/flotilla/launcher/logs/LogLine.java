@@ -6,7 +6,7 @@ import java.time.Instant;
  * A line of a process's log.
  *
  * @param source the name of the process, such as {@code n1}
- * @param at when the line was written; a line without a timestamp inherits that of the previous
- *     line
+ * @param timestamp when the line was written; a line without a timestamp inherits that of the
+ *     previous line
  */
-public record LogLine(String source, Instant at, String text) {}
+public record LogLine(String source, Instant timestamp, String text) {}

@@ -16,8 +16,8 @@ import java.util.function.Predicate;
 
 /** Reads and follows the process logs in a directory, merging their lines by timestamp. */
 public final class LogSession implements Closeable {
-  public static final String LOG = ".log";
-  public static final String AUDIT = ".audit.jsonl";
+  public static final String LOG_SUFFIX = ".log";
+  public static final String AUDIT_SUFFIX = ".audit.jsonl";
 
   /** The memory limit for the lines of one {@link #tail}. */
   private static final long MAX_BYTES = 32L << 20;
@@ -27,38 +27,40 @@ public final class LogSession implements Closeable {
 
   private final Path directory;
   private final String selector;
-  private final Predicate<String> wanted;
+  private final Predicate<String> filter;
   private final Map<String, LogFile> logs = new TreeMap<>();
   private int polls;
 
   /**
    * Opens the selected logs.
    *
-   * @param selector {@link #LOG} or {@link #AUDIT} to select the logs of all processes, or the name
-   *     of one process
-   * @param wanted selects the lines to return
+   * @param selector {@link #LOG_SUFFIX} or {@link #AUDIT_SUFFIX} to select the logs of all
+   *     processes, or the name of one process
+   * @param filter selects the lines to return
    */
-  public LogSession(Path directory, String selector, Predicate<String> wanted) throws IOException {
+  public LogSession(Path directory, String selector, Predicate<String> filter) throws IOException {
     this.directory = directory;
     this.selector = selector;
-    this.wanted = wanted;
-    find();
+    this.filter = filter;
+    discoverLogs();
   }
 
-  private void find() throws IOException {
+  private void discoverLogs() throws IOException {
     Map<String, Path> found =
-        selector.startsWith(".") ? withEnding(directory, selector) : named(directory, selector);
+        selector.startsWith(".")
+            ? findBySuffix(directory, selector)
+            : findByName(directory, selector);
     found.forEach(
-        (name, file) -> logs.computeIfAbsent(name, same -> new LogFile(name, file, wanted)));
+        (name, file) -> logs.computeIfAbsent(name, unused -> new LogFile(name, file, filter)));
   }
 
   /** Returns the current (not rotated) logs with the given suffix, keyed by process name. */
-  public static Map<String, Path> withEnding(Path directory, String ending) throws IOException {
+  public static Map<String, Path> findBySuffix(Path directory, String suffix) throws IOException {
     Map<String, Path> files = new TreeMap<>();
-    try (DirectoryStream<Path> all = Files.newDirectoryStream(directory, "*" + ending)) {
+    try (DirectoryStream<Path> all = Files.newDirectoryStream(directory, "*" + suffix)) {
       for (Path file : all) {
         String name = String.valueOf(file.getFileName());
-        files.put(name.substring(0, name.length() - ending.length()), file);
+        files.put(name.substring(0, name.length() - suffix.length()), file);
       }
     } catch (NoSuchFileException | NotDirectoryException e) {
       return files;
@@ -75,9 +77,9 @@ public final class LogSession implements Closeable {
    * Finds the named process's log, falling back to its standard output file, and then to a file
    * with exactly that name.
    */
-  private static Map<String, Path> named(Path directory, String name) {
-    for (String ending : List.of(LOG, ".out", "")) {
-      Path file = directory.resolve(name + ending);
+  private static Map<String, Path> findByName(Path directory, String name) {
+    for (String suffix : List.of(LOG_SUFFIX, ".out", "")) {
+      Path file = directory.resolve(name + suffix);
       if (!name.isEmpty() && !name.contains("/") && Files.isRegularFile(file)) {
         return Map.of(name, file);
       }
@@ -93,28 +95,28 @@ public final class LogSession implements Closeable {
    */
   public Tail tail(int maxLines, boolean follow) throws IOException {
     List<LogLine> lines = new ArrayList<>();
-    boolean isCut = false;
+    boolean isTruncated = false;
     for (LogFile log : logs.values()) {
       Tail tail = log.tail(maxLines, MAX_BYTES / logs.size(), follow);
       lines.addAll(tail.lines());
-      isCut |= tail.isCut();
+      isTruncated |= tail.isTruncated();
     }
-    lines.sort(Comparator.comparing(LogLine::at));
+    lines.sort(Comparator.comparing(LogLine::timestamp));
     return new Tail(
         List.copyOf(lines.subList(Math.max(0, lines.size() - maxLines), lines.size())),
-        isCut && lines.size() < maxLines);
+        isTruncated && lines.size() < maxLines);
   }
 
   /** Returns the lines added since the last call, including those of newly created logs. */
   public List<LogLine> poll() throws IOException {
     if (++polls % POLLS_PER_LISTING == 0) {
-      find();
+      discoverLogs();
     }
     List<LogLine> newLines = new ArrayList<>();
     for (LogFile log : logs.values()) {
       newLines.addAll(log.poll());
     }
-    newLines.sort(Comparator.comparing(LogLine::at));
+    newLines.sort(Comparator.comparing(LogLine::timestamp));
     return newLines;
   }
 
@@ -122,7 +124,7 @@ public final class LogSession implements Closeable {
     return logs.isEmpty();
   }
 
-  public boolean isMixed() {
+  public boolean hasMultipleLogs() {
     return logs.size() > 1;
   }
 

@@ -5,6 +5,6 @@ import java.util.List;
 /**
  * The last lines of one or more logs.
  *
- * @param isCut whether lines are missing because of the memory limit
+ * @param isTruncated whether lines are missing because of the memory limit
  */
-public record Tail(List<LogLine> lines, boolean isCut) {}
+public record Tail(List<LogLine> lines, boolean isTruncated) {}

@@ -31,7 +31,7 @@ final class ClientKey {
         }
       }
     } catch (IOException e) {
-      throw new IOException(file + ": " + TextFile.why(e), e);
+      throw new IOException(file + ": " + TextFile.describeFailure(e), e);
     }
     throw new IOException(file + ": expected a key in PEM without a password");
   }

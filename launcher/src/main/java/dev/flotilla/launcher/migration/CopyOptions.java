@@ -26,7 +26,7 @@ public final class CopyOptions {
       description = "Deletes this cluster's keys with the prefix that the source does not have.")
   private boolean prune;
 
-  public boolean isGiven() {
+  public boolean isAnySet() {
     return to != null || prefix != null || once || prune;
   }
 

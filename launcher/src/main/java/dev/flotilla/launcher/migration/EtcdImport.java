@@ -42,7 +42,7 @@ public final class EtcdImport {
       names = "--after",
       paramLabel = "REV",
       description = "Resumes after this revision. An interrupted copy prints the revision to use.")
-  private @Nullable Long after;
+  private @Nullable Long afterRevision;
 
   @Option(
       names = "--etcd-ca",
@@ -85,31 +85,32 @@ public final class EtcdImport {
    */
   public void run(CopyOptions options, Target target, Terminal terminal, boolean json)
       throws InterruptedException {
-    if (after != null && after < 0) {
+    if (afterRevision != null && afterRevision < 0) {
       throw CommandFailure.usage("--after must not be negative.", "");
     }
-    Consumer<String> notes = terminal::problem;
-    Terminal text = json ? terminal.withoutText() : terminal;
+    Consumer<String> notes = terminal::printErr;
+    Terminal textTerminal = json ? terminal.stderrOnly() : terminal;
     EtcdFollower follower = null;
-    try (EtcdEndpoint from = source(notes);
-        EtcdEndpoint into = new EtcdEndpoint(target.url(), target.tls(), notes)) {
-      into.useToken(target.token());
-      EtcdCopy copy = new EtcdCopy(from, into, options.prefix(), notes);
-      copy.begin(after == null ? 0 : after, options.prune());
-      EtcdCopy.Pass initial = after == null ? copyAll(copy, text) : new EtcdCopy.Pass();
+    try (EtcdEndpoint from = connectToSource(notes);
+        EtcdEndpoint destination = new EtcdEndpoint(target.url(), target.tls(), notes)) {
+      destination.useToken(target.token());
+      EtcdCopy copy = new EtcdCopy(from, destination, options.prefix(), notes);
+      copy.begin(afterRevision == null ? 0 : afterRevision, options.prune());
+      EtcdCopy.Pass initial =
+          afterRevision == null ? copyAll(copy, textTerminal) : new EtcdCopy.Pass();
       EtcdCopy.Pass last = initial;
-      if (!options.once() || after != null) {
-        follower = new EtcdFollower(copy, after == null ? initial.revision : after);
+      if (!options.once() || afterRevision != null) {
+        follower = new EtcdFollower(copy, afterRevision == null ? initial.revision : afterRevision);
         if (!options.once()) {
-          follow(follower, text);
+          follow(follower, textTerminal);
         }
         last = follower.finish(POLL_INTERVAL);
-        text.line(
+        textTerminal.line(
             (last.isEqual() ? "Equal as of revision %d." : "Copied up to revision %d.")
                 .formatted(last.revision));
       }
-      warnOfDifferences(last, terminal);
-      warnOfLeases(last, terminal);
+      warnAboutDifferences(last, terminal);
+      warnAboutLeases(last, terminal);
       if (json) {
         terminal.line(
             Json.text(document(initial, last, follower == null ? 0 : follower.changes())));
@@ -117,7 +118,9 @@ public final class EtcdImport {
     } catch (CopyException e) {
       throw CommandFailure.failed(
           "The copy failed: " + e.getMessage() + ".",
-          follower == null ? advice(e) : "To resume, add --after " + follower.copied() + ".",
+          follower == null
+              ? advice(e)
+              : "To resume, add --after " + follower.copiedRevision() + ".",
           e);
     }
   }
@@ -134,10 +137,10 @@ public final class EtcdImport {
     };
   }
 
-  private static EtcdCopy.Pass copyAll(EtcdCopy copy, Terminal text)
+  private static EtcdCopy.Pass copyAll(EtcdCopy copy, Terminal textTerminal)
       throws CopyException, InterruptedException {
     EtcdCopy.Pass pass = copy.synchronise(0);
-    text.line(
+    textTerminal.line(
         "%,d keys copied, as of revision %d; %,d with a lease left out%s"
             .formatted(
                 pass.copied,
@@ -147,33 +150,34 @@ public final class EtcdImport {
     return pass;
   }
 
-  private static void follow(EtcdFollower follower, Terminal text)
+  private static void follow(EtcdFollower follower, Terminal textTerminal)
       throws CopyException, InterruptedException {
     StopSignals signals = StopSignals.install();
-    text.line("Changes follow. Ctrl-C copies the last ones and exits.");
+    textTerminal.line("Changes follow. Ctrl-C copies the last ones and exits.");
     long reported = 0;
     while (!signals.isRequested()) {
       follower.follow(POLL_INTERVAL);
       if (follower.changes() > reported) {
         reported = follower.changes();
-        text.line("changes: %,d, up to revision %d".formatted(reported, follower.copied()));
+        textTerminal.line(
+            "changes: %,d, up to revision %d".formatted(reported, follower.copiedRevision()));
       }
     }
   }
 
-  private static void warnOfDifferences(EtcdCopy.Pass pass, Terminal terminal) {
+  private static void warnAboutDifferences(EtcdCopy.Pass pass, Terminal terminal) {
     if (!pass.isEqual()) {
-      terminal.problem(
+      terminal.printErr(
           "warning: the stores differ: %,d keys are only in this cluster, and %,d are missing or have other values here. For example: %s"
               .formatted(pass.extra, pass.changed, String.join(", ", pass.examples)));
-      terminal.problem(
+      terminal.printErr(
           "         Unless programs use this cluster already, copy again with --prune and without --after.");
     }
   }
 
-  private static void warnOfLeases(EtcdCopy.Pass pass, Terminal terminal) {
+  private static void warnAboutLeases(EtcdCopy.Pass pass, Terminal terminal) {
     if (pass.leased > 0) {
-      terminal.problem(
+      terminal.printErr(
           "warning: %,d keys with a lease are left out; their programs must create them again. For example: %s"
               .formatted(pass.leased, String.join(", ", pass.leasedExamples)));
     }
@@ -191,8 +195,8 @@ public final class EtcdImport {
         "changedHere", last.changed);
   }
 
-  private EtcdEndpoint source(Consumer<String> notes) {
-    URI from = ClusterOption.parse(url);
+  private EtcdEndpoint connectToSource(Consumer<String> notes) {
+    URI from = ClusterOption.parseUrl(url);
     if (from.getUserInfo() != null) {
       throw CommandFailure.usage(
           "--etcd takes no user or password in its URL.", "Use --etcd-user.");
@@ -221,7 +225,8 @@ public final class EtcdImport {
       return TextFile.read(passwordFile).lines().findFirst().orElse("");
     } catch (IOException e) {
       throw CommandFailure.usage(
-          "--etcd-password-file: %s cannot be read: %s".formatted(passwordFile, TextFile.why(e)),
+          "--etcd-password-file: %s cannot be read: %s"
+              .formatted(passwordFile, TextFile.describeFailure(e)),
           "");
     }
   }

@@ -7,7 +7,7 @@ import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.transfer.live.ChangeFeed;
 import dev.flotilla.transfer.live.CopyTarget;
 import dev.flotilla.transfer.live.DirectReads;
-import dev.flotilla.transfer.live.OwnSource;
+import dev.flotilla.transfer.live.FlotillaSource;
 import dev.flotilla.transfer.live.RedisMigration;
 import dev.flotilla.transfer.live.RedisScope;
 import dev.flotilla.transfer.live.RedisShard;
@@ -44,7 +44,7 @@ public final class RedisExport {
               + " With /N at its end, only that database is copied.")
   private @Nullable String url;
 
-  @Mixin private RedisLogin login = new RedisLogin();
+  @Mixin private RedisConnectionOptions redisOptions = new RedisConnectionOptions();
 
   @Option(
       names = "--from",
@@ -87,7 +87,7 @@ public final class RedisExport {
     return url != null;
   }
 
-  public boolean isGiven() {
+  public boolean isAnySet() {
     return url != null
         || from != null
         || !prefix.isEmpty()
@@ -95,7 +95,7 @@ public final class RedisExport {
         || overwrite
         || prune
         || comparesAll
-        || login.isGiven();
+        || redisOptions.isAnySet();
   }
 
   /** Returns the URL of {@code --from}, or null if the option is absent. */
@@ -111,36 +111,40 @@ public final class RedisExport {
    * @throws CommandFailure if the copy is rejected or cannot continue
    */
   public int run(
-      OwnRedisPort port,
+      FlotillaRedisPort port,
       Function<RedisScope, ChangeFeed> changes,
       Terminal terminal,
       boolean json,
       Supplier<StopSignals> signals)
       throws InterruptedException {
     TerminalHost host = new TerminalHost(terminal, json, signals);
-    try (RedisEndpoint named = login.endpoint(Objects.requireNonNull(url));
+    try (RedisEndpoint destination = redisOptions.endpoint(Objects.requireNonNull(url));
         RedisEndpoint source = port.endpoint("--from");
         RedisMigration migration =
             new RedisMigration(
                 new RedisMigration.Settings(overwrite, prune, once, comparesAll), host)) {
-      Integer database = named.address().database();
+      Integer database = destination.address().database();
       if (database != null && database >= CommandContext.DATABASES) {
         throw CommandFailure.usage(
             "This cluster has the databases 0 to 15.", "Each database keeps its number.");
       }
-      source.expectStringsOf(MAX_VALUE_BYTES);
-      OwnRedisPort.check(source, "--from");
-      for (RedisShard part : RedisShard.all(named, named.info(), "Give it all its slots first.")) {
-        RedisScope scope = new RedisScope(database, prefix, part.slots());
+      source.raiseStringLimit(MAX_VALUE_BYTES);
+      FlotillaRedisPort.requireFlotilla(source, "--from");
+      for (RedisShard shard :
+          RedisShard.discover(destination, destination.info(), "Give it all its slots first.")) {
+        RedisScope scope = new RedisScope(database, prefix, shard.slots());
         migration.add(
             new ShardCopy(
-                    new OwnSource(source, scope), OwnSource.STATE, target(part.server()), host)
+                    new FlotillaSource(source, scope),
+                    FlotillaSource.STATE,
+                    checkDestination(shard.server()),
+                    host)
                 .withDirectReads(directReads),
             changes.apply(scope));
       }
       return host.run(migration);
     } catch (OutageException | RefusalException e) {
-      throw login.failure(e, RedisExport::advice);
+      throw redisOptions.toCommandFailure(e, RedisExport::advice);
     }
   }
 
@@ -151,12 +155,12 @@ public final class RedisExport {
     return failure.contains("cannot be watched") ? "Name the cluster with --cluster." : "";
   }
 
-  private static CopyTarget target(RedisEndpoint server) {
-    server.expectStringsOf(MAX_VALUE_BYTES);
+  private static CopyTarget checkDestination(RedisEndpoint server) {
+    server.raiseStringLimit(MAX_VALUE_BYTES);
     SourceState state = new SourceState(server.info(), 0);
     // Reject a Flotilla destination: it could be the source cluster itself, and the copy deletes
     // each collection before writing it.
-    if (OwnRedisPort.isFlotilla(state.info())) {
+    if (FlotillaRedisPort.isFlotilla(state.info())) {
       throw CommandFailure.failed(
           server + " is a Redis port of Flotilla.",
           "Copy keys there with: flotilla export | flotilla import --cluster URL");

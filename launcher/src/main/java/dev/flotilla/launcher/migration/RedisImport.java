@@ -44,7 +44,7 @@ public final class RedisImport {
               + " With /N at its end, only that database is copied.")
   private @Nullable String url;
 
-  @Mixin private RedisLogin login = new RedisLogin();
+  @Mixin private RedisConnectionOptions redisOptions = new RedisConnectionOptions();
 
   @Option(
       names = "--redis-shard",
@@ -67,21 +67,21 @@ public final class RedisImport {
           "States that notify-keyspace-events has EA, for a Redis that refuses CONFIG GET.")
   private boolean notifies;
 
-  private @Nullable DirectWrites direct;
+  private @Nullable DirectWrites directWrites;
   private @Nullable DirectReads directReads;
 
   /** Supplies faster ways to write to and read from the cluster that bypass its Redis port. */
   public void useDirectAccess(DirectWrites writes, DirectReads reads) {
     directReads = reads;
-    direct = writes;
+    directWrites = writes;
   }
 
   public boolean hasSource() {
     return url != null;
   }
 
-  public boolean isGiven() {
-    return shard || comparesAll || notifies || overwrite || url != null || login.isGiven();
+  public boolean isAnySet() {
+    return shard || comparesAll || notifies || overwrite || url != null || redisOptions.isAnySet();
   }
 
   /**
@@ -93,35 +93,36 @@ public final class RedisImport {
    */
   public int run(
       CopyOptions options,
-      OwnRedisPort into,
+      FlotillaRedisPort destination,
       Terminal terminal,
       boolean json,
       Supplier<StopSignals> signals)
       throws InterruptedException {
     TerminalHost host = new TerminalHost(terminal, json, signals);
-    try (RedisEndpoint named = login.endpoint(Objects.requireNonNull(url));
-        RedisEndpoint port = into.endpoint("--to");
+    try (RedisEndpoint seed = redisOptions.endpoint(Objects.requireNonNull(url));
+        RedisEndpoint port = destination.endpoint("--to");
         RedisMigration migration =
             new RedisMigration(
                 new RedisMigration.Settings(
                     overwrite, options.prune(), options.once(), comparesAll),
                 host)) {
-      CopyTarget target = target(port);
-      named.expectStringsOf(target.maxValueBytes());
-      Map<String, String> info = named.info();
-      for (RedisShard part : shards(named, info)) {
-        RedisEndpoint source = part.server();
-        source.expectStringsOf(target.maxValueBytes());
-        SourceState first =
-            new SourceState(source.equals(named) ? info : source.info(), source.connections());
-        if (first.lacksItsMaster()) {
+      CopyTarget target = checkDestination(port);
+      seed.raiseStringLimit(target.maxValueBytes());
+      Map<String, String> info = seed.info();
+      for (RedisShard sourceShard : shards(seed, info)) {
+        RedisEndpoint source = sourceShard.server();
+        source.raiseStringLimit(target.maxValueBytes());
+        SourceState initialState =
+            new SourceState(source.equals(seed) ? info : source.info(), source.connections());
+        if (initialState.isMasterLinkDown()) {
           throw CommandFailure.failed(RedisSource.NO_MASTER, RedisSource.NO_MASTER_ADVICE);
         }
         RedisScope scope =
-            new RedisScope(named.address().database(), options.prefix(), part.slots());
+            new RedisScope(seed.address().database(), options.prefix(), sourceShard.slots());
         migration.add(
-            new ShardCopy(new RedisSource(source, scope), first, target.withOwnConnection(), host)
-                .withDirectWrites(direct)
+            new ShardCopy(
+                    new RedisSource(source, scope), initialState, target.withNewConnection(), host)
+                .withDirectWrites(directWrites)
                 .withDirectReads(directReads),
             options.once() ? ChangeFeed.NONE : new RedisChanges(source, scope, notifies));
         if (!options.once()) {
@@ -130,7 +131,7 @@ public final class RedisImport {
       }
       return host.run(migration);
     } catch (OutageException | RefusalException e) {
-      throw login.failure(e, RedisImport::advice);
+      throw redisOptions.toCommandFailure(e, RedisImport::advice);
     }
   }
 
@@ -149,35 +150,35 @@ public final class RedisImport {
         : "";
   }
 
-  private static CopyTarget target(RedisEndpoint port) {
-    OwnRedisPort.check(port, "--to");
-    Reply limit = port.in(0).call("CONFIG", "GET", "proto-max-bulk-len");
+  private static CopyTarget checkDestination(RedisEndpoint port) {
+    FlotillaRedisPort.requireFlotilla(port, "--to");
+    Reply limit = port.inDatabase(0).call("CONFIG", "GET", "proto-max-bulk-len");
     int maxValueBytes = Integer.parseInt(RedisReplies.text(RedisReplies.item(limit, 1)));
-    port.expectStringsOf(maxValueBytes);
+    port.raiseStringLimit(maxValueBytes);
     return new CopyTarget(port, maxValueBytes, CommandContext.DATABASES, true);
   }
 
-  private List<RedisShard> shards(RedisEndpoint named, Map<String, String> info) {
-    if (OwnRedisPort.isFlotilla(info)) {
+  private List<RedisShard> shards(RedisEndpoint seed, Map<String, String> info) {
+    if (FlotillaRedisPort.isFlotilla(info)) {
       throw CommandFailure.failed(
-          named + " is a Redis port of Flotilla.", "Copy its keys with flotilla export.");
+          seed + " is a Redis port of Flotilla.", "Copy its keys with flotilla export.");
     }
-    if (!shard || !RedisShard.isOfCluster(info)) {
-      return RedisShard.all(
-          named, info, "Repair it, or copy each master that has slots with --redis-shard.");
+    if (!shard || !RedisShard.isClusterNode(info)) {
+      return RedisShard.discover(
+          seed, info, "Repair it, or copy each master that has slots with --redis-shard.");
     }
-    BitSet slots = RedisScope.ownSlots(named.clusterNodes());
+    BitSet slots = RedisScope.ownSlots(seed.clusterNodes());
     if (slots.isEmpty()) {
       throw CommandFailure.failed(
-          named + " is a node of a Redis Cluster that has no slots.",
+          seed + " is a node of a Redis Cluster that has no slots.",
           "Name a master, or leave out --redis-shard.");
     }
-    return List.of(new RedisShard(named, slots));
+    return List.of(new RedisShard(seed, slots));
   }
 
   private static void checkNotifications(RedisEndpoint source) {
     String flags = source.setting("notify-keyspace-events");
-    if (flags != null && !RedisChanges.areReported(flags)) {
+    if (flags != null && !RedisChanges.coversAllTypes(flags)) {
       throw CommandFailure.failed(
           "%s does not report its changes: notify-keyspace-events is \"%s\"."
               .formatted(source, flags),

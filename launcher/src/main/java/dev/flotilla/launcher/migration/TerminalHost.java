@@ -30,7 +30,7 @@ record TerminalHost(Terminal terminal, boolean json, Supplier<StopSignals> signa
   }
 
   @Override
-  public void line(String text) {
+  public void printLine(String text) {
     if (!json) {
       terminal.line(text);
     }
@@ -39,31 +39,31 @@ record TerminalHost(Terminal terminal, boolean json, Supplier<StopSignals> signa
   @Override
   public void prompt(String text) {
     if (json) {
-      terminal.problem(text);
+      terminal.printErr(text);
     } else {
       terminal.line(text);
     }
   }
 
   @Override
-  public void problem(String text) {
-    terminal.problem(text);
+  public void printProblem(String text) {
+    terminal.printErr(text);
   }
 
   @Override
   public CopyProgress progress(String verb) {
     return terminal.isInteractive() && !json
         ? new CopyProgress(verb, this::nanoTime, REDRAW_INTERVAL, terminal::progress)
-        : new CopyProgress(verb, this::nanoTime, CopyProgress.LOG_INTERVAL, this::line);
+        : new CopyProgress(verb, this::nanoTime, CopyProgress.LOG_INTERVAL, this::printLine);
   }
 
   @Override
   public void beginWriting() {
-    terminal.whenInterrupted("Some keys may be copied. To begin again, add --overwrite.");
+    terminal.setInterruptNotice("Some keys may be copied. To begin again, add --overwrite.");
   }
 
   @Override
-  public BooleanSupplier catchStop() {
+  public BooleanSupplier installStopHandler() {
     return signals.get()::isRequested;
   }
 

@@ -34,14 +34,14 @@ public final class BackupKeySource implements KeySource {
   /**
    * The keys to read, and how to transform them.
    *
-   * @param into the text that replaces {@code prefix} in each key
+   * @param newPrefix the text that replaces {@code prefix} in each key
    * @param atMillis the backup's time; keys that had expired by then are ignored
    * @param shiftTtl whether keys keep their remaining TTL instead of their absolute expiry time
    * @param asStored whether keys keep their revisions, and Redis function libraries are copied as
    *     the internal key that stores them instead of as source code
    */
   public record Selection(
-      ByteString prefix, ByteString into, long atMillis, boolean shiftTtl, boolean asStored) {}
+      ByteString prefix, ByteString newPrefix, long atMillis, boolean shiftTtl, boolean asStored) {}
 
   private final BackupKeys keys;
   private final BackupKeys.Cursor cursor;
@@ -67,7 +67,7 @@ public final class BackupKeySource implements KeySource {
         return null;
       }
       SourceKey key =
-          stored.record().isLive(selection.atMillis) && isWanted(stored, selection.prefix)
+          stored.record().isLive(selection.atMillis) && shouldCopy(stored, selection.prefix)
               ? convert(stored)
               : null;
       if (key != null) {
@@ -81,7 +81,7 @@ public final class BackupKeySource implements KeySource {
   public static boolean hasKeys(BackupKeys keys, ByteString prefix) {
     BackupKeys.Cursor all = keys.scan(KeyInterval.ofPrefix(prefix));
     for (BackupKeys.Key key = all.next(); key != null; key = all.next()) {
-      if (isWanted(key, prefix)) {
+      if (shouldCopy(key, prefix)) {
         return true;
       }
     }
@@ -93,7 +93,7 @@ public final class BackupKeySource implements KeySource {
    * Redis API's internal keys, except the function libraries, because writing those keys would
    * republish old Pub/Sub messages and revert settings.
    */
-  private static boolean isWanted(BackupKeys.Key key, ByteString prefix) {
+  private static boolean shouldCopy(BackupKeys.Key key, ByteString prefix) {
     return !RedisKeys.ROOT.startsWith(prefix)
         || !RedisKeys.isInternal(key.name())
         || key.name().equals(StoredLibraries.KEY);
@@ -105,11 +105,11 @@ public final class BackupKeySource implements KeySource {
    */
   private @Nullable SourceKey convert(BackupKeys.Key stored) {
     DataRecord record = stored.record();
-    ByteString name = selection.into.concat(stored.name().substring(selection.prefix.size()));
+    ByteString name = selection.newPrefix.concat(stored.name().substring(selection.prefix.size()));
     long nowMillis = clockMillis.getAsLong();
     long shift = selection.shiftTtl ? Math.max(0, nowMillis - selection.atMillis) : 0;
-    long expiry = record.ownExpiryMillis() == 0 ? 0 : record.ownExpiryMillis() + shift;
-    if (record.isTyped() && record.value().equals(StoredCollection.IMPORT_PLACEHOLDER)) {
+    long expiry = record.keyExpiryMillis() == 0 ? 0 : record.keyExpiryMillis() + shift;
+    if (record.isCollection() && record.value().equals(StoredCollection.IMPORT_PLACEHOLDER)) {
       report.omit(SourceKey.describe(stored.name()), "it was being imported at that time");
     } else if (!record.isLive(nowMillis - shift)) {
       report.countExpired();
@@ -119,7 +119,7 @@ public final class BackupKeySource implements KeySource {
     } else if (!selection.asStored
         && name.equals(StoredLibraries.KEY)
         && name.equals(stored.name())) {
-      libraries.addAll(new StoredLibraries(request -> answer(stored, request)).sources());
+      libraries.addAll(new StoredLibraries(request -> executeRead(stored, request)).sources());
     } else {
       return new SourceKey(
           name,
@@ -127,8 +127,8 @@ public final class BackupKeySource implements KeySource {
           expiry,
           selection.asStored ? record.revision() : 0,
           0,
-          record.isTyped()
-              ? elements -> read(stored, shifting(elements, shift, nowMillis))
+          record.isCollection()
+              ? elements -> readCollection(stored, withShiftedExpiry(elements, shift, nowMillis))
               : SourceKey.Value.ofString(record.value()));
     }
     return null;
@@ -138,7 +138,7 @@ public final class BackupKeySource implements KeySource {
    * Returns a consumer that postpones the expiry of hash fields by {@code shift} milliseconds, and
    * drops the fields that have expired even so.
    */
-  private static Consumer<Element> shifting(
+  private static Consumer<Element> withShiftedExpiry(
       Consumer<Element> elements, long shift, long nowMillis) {
     return element -> {
       if (!(element instanceof Element.Field field) || field.expiresAtMillis() == 0) {
@@ -149,13 +149,14 @@ public final class BackupKeySource implements KeySource {
     };
   }
 
-  private @Nullable CollectionHeader read(BackupKeys.Key key, Consumer<Element> elements) {
+  private @Nullable CollectionHeader readCollection(
+      BackupKeys.Key key, Consumer<Element> elements) {
     try {
       CollectionReader reader =
           CollectionReader.open(
-                  request -> answer(key, request),
+                  request -> executeRead(key, request),
                   key.name(),
-                  answer(key, CollectionReader.request(key.name())))
+                  executeRead(key, CollectionReader.request(key.name())))
               .orElseThrow();
       do {
         reader.next().forEach(elements);
@@ -170,9 +171,9 @@ public final class BackupKeySource implements KeySource {
     }
   }
 
-  private KvAnswer answer(BackupKeys.Key key, KvRequest request) {
+  private KvAnswer executeRead(BackupKeys.Key key, KvRequest request) {
     DataRecord root = key.record();
-    return LocalReads.answer(
+    return LocalReads.response(
         LocalReads.operationOf(request).getRead(),
         root.type(),
         root.value(),

@@ -25,7 +25,7 @@ import java.util.random.RandomGenerator;
 final class BulkLoadTarget implements KeyTarget {
   private final KvBulkLoad load;
   private final KvSettings limits;
-  private final RandomGenerator stamps;
+  private final RandomGenerator random;
   private final ScratchFiles scratch;
   private final CopyReport report;
   private final LibraryCatalog libraries = new LibraryCatalog();
@@ -33,12 +33,12 @@ final class BulkLoadTarget implements KeyTarget {
   BulkLoadTarget(
       KvBulkLoad load,
       KvSettings limits,
-      RandomGenerator stamps,
+      RandomGenerator random,
       ScratchFiles scratch,
       CopyReport report) {
     this.load = load;
     this.limits = limits;
-    this.stamps = stamps;
+    this.random = random;
     this.scratch = scratch;
     this.report = report;
   }
@@ -52,7 +52,7 @@ final class BulkLoadTarget implements KeyTarget {
       key.value().read(string::add);
       store(key, ((Element.Value) string.getFirst()).value(), Collections.emptyIterator());
     } else {
-      try (ValueEncoder value = new ValueEncoder(key.type(), stamps, scratch)) {
+      try (ValueEncoder value = new ValueEncoder(key.type(), random, scratch)) {
         ByteString root = value.finish(key.value().read(value::add));
         store(key, root, value.partBytes() == 0 ? Collections.emptyIterator() : value.parts());
       } catch (DumpException e) {

@@ -50,21 +50,21 @@ public final class DryRunTarget implements KeyTarget {
     batch.stream()
         .collect(Collectors.groupingBy(key -> cluster.groupOf(key.name())))
         .values()
-        .forEach(this::check);
+        .forEach(this::checkExistence);
     batch.clear();
   }
 
-  private void check(List<SourceKey> keys) {
+  private void checkExistence(List<SourceKey> keys) {
     List<Command> reads =
         keys.stream()
             .map(key -> Read.newBuilder().setKey(key.name()).setAnyType(true).setOmitValue(true))
             .map(read -> Command.newBuilder().setRead(read).build())
             .toList();
-    KvAnswer answer = cluster.call(new KvRequest.Txn(reads));
-    if (!(answer instanceof KvAnswer.Committed read)) {
+    KvAnswer response = cluster.call(new KvRequest.Txn(reads));
+    if (!(response instanceof KvAnswer.Committed read)) {
       throw TransferException.failed(
           "The cluster's keys cannot be read: "
-              + Refusals.reason(DumpException.cause(answer))
+              + Refusals.reason(DumpException.cause(response))
               + ".",
           "Nothing was changed.");
     }
@@ -72,7 +72,7 @@ public final class DryRunTarget implements KeyTarget {
       if (read.results().get(i).getStatus() == Status.STATUS_NOT_FOUND) {
         report.countWritten();
       } else {
-        report.keep(keys.get(i));
+        report.reportExisting(keys.get(i));
       }
     }
   }
@@ -80,7 +80,7 @@ public final class DryRunTarget implements KeyTarget {
   @Override
   public void writeLibrary(ByteString code) {
     try {
-      if (new StoredLibraries(cluster::call).hasNameOf(code)) {
+      if (new StoredLibraries(cluster::call).hasLibraryWithSameName(code)) {
         report.note("exists already: " + StoredLibraries.describe(code));
       }
       report.countLibrary();

@@ -50,8 +50,8 @@ final class LibraryCatalog {
     Command operation = LocalReads.operationOf(request);
     if (operation.hasRead()) {
       return root == null
-          ? LocalReads.answer(Status.STATUS_NOT_FOUND)
-          : LocalReads.answer(
+          ? LocalReads.response(Status.STATUS_NOT_FOUND)
+          : LocalReads.response(
               operation.getRead(),
               root.getType(),
               root.getValue(),
@@ -64,7 +64,7 @@ final class LibraryCatalog {
     for (PartEdit edit : root.getEditsList()) {
       parts.compute(edit.getNumber(), (_, before) -> PartEdits.apply(edit, before));
     }
-    return LocalReads.answer(Status.STATUS_OK);
+    return LocalReads.response(Status.STATUS_OK);
   }
 
   void writeTo(KvBulkLoad load) {

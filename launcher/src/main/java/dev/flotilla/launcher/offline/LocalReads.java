@@ -28,7 +28,7 @@ final class LocalReads {
    * Builds the response to a read. Enforces the cluster's response size limit, so that the reader
    * requests fewer parts at a time if they are large.
    */
-  static KvAnswer answer(
+  static KvAnswer response(
       Read read, ValueType type, ByteString root, LongFunction<ByteString> parts) {
     CommandResult.Builder result =
         CommandResult.newBuilder().setStatus(Status.STATUS_OK).setType(type).setValue(root);
@@ -45,7 +45,7 @@ final class LocalReads {
     return new KvAnswer.Committed(0, 0, List.of(result.build()));
   }
 
-  static KvAnswer answer(Status status) {
+  static KvAnswer response(Status status) {
     return new KvAnswer.Committed(
         0, 0, List.of(CommandResult.newBuilder().setStatus(status).build()));
   }

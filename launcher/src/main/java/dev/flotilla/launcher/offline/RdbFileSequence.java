@@ -16,21 +16,22 @@ import org.jspecify.annotations.Nullable;
 /** Concatenates several RDB files into one source of keys. */
 final class RdbFileSequence implements KeySource, Closeable {
   private final List<Path> files;
-  private final Function<InputFile, KeySource> reader;
-  private final long[] starts;
+  private final Function<InputFile, KeySource> sourceFactory;
+  private final long[] startOffsets;
   private int index;
   private InputFile input;
   private KeySource source;
 
-  RdbFileSequence(List<Path> files, Function<InputFile, KeySource> reader) throws IOException {
+  RdbFileSequence(List<Path> files, Function<InputFile, KeySource> sourceFactory)
+      throws IOException {
     this.files = files;
-    this.reader = reader;
-    starts = new long[files.size() + 1];
+    this.sourceFactory = sourceFactory;
+    startOffsets = new long[files.size() + 1];
     for (int i = 0; i < files.size(); i++) {
-      starts[i + 1] = starts[i] + Files.size(files.get(i));
+      startOffsets[i + 1] = startOffsets[i] + Files.size(files.get(i));
     }
     input = open(files.getFirst());
-    source = reader.apply(input);
+    source = sourceFactory.apply(input);
   }
 
   static InputFile open(Path file) throws IOException {
@@ -51,7 +52,7 @@ final class RdbFileSequence implements KeySource, Closeable {
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }
-      source = reader.apply(input);
+      source = sourceFactory.apply(input);
       item = source.next();
     }
     return item;
@@ -59,8 +60,9 @@ final class RdbFileSequence implements KeySource, Closeable {
 
   @Override
   public double fractionRead() {
-    return (starts[index] + input.fractionRead() * (starts[index + 1] - starts[index]))
-        / starts[files.size()];
+    return (startOffsets[index]
+            + input.fractionRead() * (startOffsets[index + 1] - startOffsets[index]))
+        / startOffsets[files.size()];
   }
 
   @Override

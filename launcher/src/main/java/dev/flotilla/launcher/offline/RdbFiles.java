@@ -26,13 +26,13 @@ public record RdbFiles(List<Path> paths) {
    * such as a backup location. A directory without backups expands to its {@code *.rdb} and {@code
    * *.rdb.gz} files in name order.
    */
-  public static Optional<RdbFiles> of(List<String> targets) throws IOException {
+  public static Optional<RdbFiles> of(List<String> locations) throws IOException {
     List<Path> paths = new ArrayList<>();
-    for (String target : targets) {
-      List<Path> found = target.isBlank() ? List.of() : find(Path.of(target).toAbsolutePath());
-      if (found.isEmpty() && targets.size() > 1) {
+    for (String location : locations) {
+      List<Path> found = location.isBlank() ? List.of() : find(Path.of(location).toAbsolutePath());
+      if (found.isEmpty() && locations.size() > 1) {
         throw CommandFailure.usage(
-            target + " is not an RDB file.", "Name one backup, or any number of RDB files.");
+            location + " is not an RDB file.", "Name one backup, or any number of RDB files.");
       }
       paths.addAll(found);
     }

@@ -39,14 +39,14 @@ import java.util.stream.Collectors;
  * nothing. Requires at least release 0.6's feature level (the cluster-wide format version).
  */
 public final class RdbRestoreSource implements RestoreSource {
-  private static final int SORT_BYTES = 16 << 20;
+  private static final int SORT_BUFFER_BYTES = 16 << 20;
 
   private final List<Path> files;
   private final String description;
   private final long savedMillis;
   private final boolean partial;
   private final ScratchFiles scratch;
-  private final Supplier<CopyProgress> reading;
+  private final Supplier<CopyProgress> progressFactory;
   private final CopyReport report;
 
   /**
@@ -59,7 +59,7 @@ public final class RdbRestoreSource implements RestoreSource {
       RdbFiles files,
       boolean partial,
       ScratchFiles scratch,
-      Supplier<CopyProgress> reading,
+      Supplier<CopyProgress> progressFactory,
       Consumer<String> problems)
       throws IOException {
     this.files = files.paths();
@@ -67,7 +67,7 @@ public final class RdbRestoreSource implements RestoreSource {
     this.savedMillis = Files.getLastModifiedTime(this.files.getFirst()).toMillis();
     this.partial = partial;
     this.scratch = scratch;
-    this.reading = reading;
+    this.progressFactory = progressFactory;
     this.report = new CopyReport("not imported", problems);
   }
 
@@ -77,7 +77,7 @@ public final class RdbRestoreSource implements RestoreSource {
   }
 
   @Override
-  public String place() {
+  public String canonicalLocation() {
     return files.stream()
         .map(file -> file.normalize().toString())
         .collect(Collectors.joining(", "));
@@ -103,33 +103,36 @@ public final class RdbRestoreSource implements RestoreSource {
   }
 
   @Override
-  public void readThrough() throws IOException {
+  public void verify() throws IOException {
     copy(new CountingTarget(report), savedMillis);
     requireComplete();
   }
 
   @Override
   public RestoredCluster rebuild(
-      ClusterState founded, Rebuild.Options options, Workspace workspace, ProgressMeter progress)
+      ClusterState initialState,
+      Rebuild.Options options,
+      Workspace workspace,
+      ProgressMeter progress)
       throws IOException {
-    if (founded.level() < Levels.V0_6) {
+    if (initialState.level() < Levels.V0_6) {
       throw new RestoreRefusedException(
           "RDB files need nodes of release %s or later".formatted(Levels.release(Levels.V0_6)),
           "Start every node with that release, and repeat the command.");
     }
     // The seed is the generation, the random id of the new cluster's history.
-    RandomGenerator stamps = new SplittableRandom(options.generation());
-    KvSettings limits = KvSettings.of(founded.settings());
+    RandomGenerator random = new SplittableRandom(options.generation());
+    KvSettings limits = KvSettings.of(initialState.settings());
     RestoredCluster built =
         Rebuild.ofKeys(
             load -> {
               copy(
-                  new BulkLoadTarget(load, limits, stamps, scratch, report),
+                  new BulkLoadTarget(load, limits, random, scratch, report),
                   options.nowMicros() / 1_000);
               requireComplete();
             },
             this::reportDuplicate,
-            founded,
+            initialState,
             options,
             workspace,
             progress);
@@ -147,10 +150,10 @@ public final class RdbRestoreSource implements RestoreSource {
    * building any group.
    */
   public void check(KvSettings limits, Workspace workspace, long nowMillis) throws IOException {
-    String folder = workspace.emptyFolder("sorted");
+    String directory = workspace.createEmptyDirectory("sorted");
     try (KvBulkLoad load =
         new KvBulkLoad(
-            name -> new ExternalSorter(workspace.disk(), folder + "/" + name, SORT_BYTES),
+            name -> new ExternalSorter(workspace.disk(), directory + "/" + name, SORT_BUFFER_BYTES),
             _ -> 1,
             1)) {
       copy(
@@ -169,7 +172,7 @@ public final class RdbRestoreSource implements RestoreSource {
     RdbFileSequence source =
         new RdbFileSequence(files, input -> new RdbSource(input, partial, () -> nowMillis, report));
     try (source) {
-      Copier.copy(source, target, reading.get());
+      Copier.copy(source, target, progressFactory.get());
     } catch (TransferException e) {
       throw CommandFailure.failed(
           source.currentFile() + ": " + e.getMessage(),

@@ -21,15 +21,15 @@ import picocli.CommandLine.Option;
  * data directory, a cluster file, or a balancer's URL.
  */
 public final class ClusterOption {
-  private static final String DEFAULT = "flotilla-data";
-  private static final String VARIABLE = "FLOTILLA_CLUSTER";
+  private static final String DEFAULT_DIRECTORY = "flotilla-data";
+  private static final String CLUSTER_VARIABLE = "FLOTILLA_CLUSTER";
 
   @Option(
       names = {"-c", "--cluster", "--data-dir"},
       paramLabel = "CLUSTER",
       description =
           "Which cluster: its data directory, its cluster file, or the URL of a balancer. Default: FLOTILLA_CLUSTER if set, else ./flotilla-data.")
-  private @Nullable String given;
+  private @Nullable String cluster;
 
   // --balancer and --config are legacy options. If combined with --data-dir, they take precedence.
   @Option(
@@ -51,19 +51,19 @@ public final class ClusterOption {
   }
 
   /** Returns the cluster that an option or {@code FLOTILLA_CLUSTER} specifies, if any. */
-  private Optional<String> named() {
-    return firstOf(
-        balancer == null || balancer.isEmpty() ? null : parse(balancer).toString(),
+  private Optional<String> explicitValue() {
+    return firstNonEmpty(
+        balancer == null || balancer.isEmpty() ? null : parseUrl(balancer).toString(),
         config,
-        given,
-        environment.get(VARIABLE));
+        cluster,
+        environment.get(CLUSTER_VARIABLE));
   }
 
-  private Optional<String> chosen() {
-    return named().or(() -> firstOf(environment.get("FLOTILLA_DATA_DIR")));
+  private Optional<String> configuredValue() {
+    return explicitValue().or(() -> firstNonEmpty(environment.get("FLOTILLA_DATA_DIR")));
   }
 
-  private static Optional<String> firstOf(@Nullable String... texts) {
+  private static Optional<String> firstNonEmpty(@Nullable String... texts) {
     for (String text : texts) {
       if (text != null && !text.isEmpty()) {
         return Optional.of(text);
@@ -72,16 +72,16 @@ public final class ClusterOption {
     return Optional.empty();
   }
 
-  private String text() {
-    return chosen().orElse(DEFAULT);
+  private String effectiveValue() {
+    return configuredValue().orElse(DEFAULT_DIRECTORY);
   }
 
   private boolean isDefault() {
-    return chosen().isEmpty();
+    return configuredValue().isEmpty();
   }
 
   private boolean isUrl() {
-    return text().contains("://") || text().matches("[^/]+:\\d+");
+    return effectiveValue().contains("://") || effectiveValue().matches("[^/]+:\\d+");
   }
 
   /**
@@ -90,23 +90,25 @@ public final class ClusterOption {
    */
   public Optional<URI> balancer() {
     if (isUrl()) {
-      return Optional.of(parse(text()));
+      return Optional.of(parseUrl(effectiveValue()));
     }
     // FLOTILLA_BALANCER applies only to commands that can use a balancer, so it may be set together
     // with FLOTILLA_DATA_DIR.
-    Optional<String> variable = firstOf(environment.get("FLOTILLA_BALANCER"));
-    if (named().isEmpty() && variable.isPresent()) {
-      return variable.map(ClusterOption::parse);
+    Optional<String> variable = firstNonEmpty(environment.get("FLOTILLA_BALANCER"));
+    if (explicitValue().isEmpty() && variable.isPresent()) {
+      return variable.map(ClusterOption::parseUrl);
     }
-    return isDefault() && !Files.exists(Path.of(DEFAULT, DataDirectory.CONFIG_NAME))
+    return isDefault() && !Files.exists(Path.of(DEFAULT_DIRECTORY, DataDirectory.CONFIG_NAME))
         ? Optional.of(URI.create("http://127.0.0.1:" + LocalLayout.BALANCER_PORT))
         : Optional.empty();
   }
 
   /** Returns the cluster file, if the option specifies one. */
   public Optional<Path> file() {
-    return !isUrl() && (text().matches(".*\\.(ya?ml|json)") || Files.isRegularFile(Path.of(text())))
-        ? Optional.of(Path.of(text()))
+    return !isUrl()
+            && (effectiveValue().matches(".*\\.(ya?ml|json)")
+                || Files.isRegularFile(Path.of(effectiveValue())))
+        ? Optional.of(Path.of(effectiveValue()))
         : Optional.empty();
   }
 
@@ -117,19 +119,19 @@ public final class ClusterOption {
    */
   public Path directory() {
     Optional<Path> file = file();
-    if (isUrl() || file.filter(named -> !named.endsWith(DataDirectory.CONFIG_NAME)).isPresent()) {
+    if (isUrl() || file.filter(path -> !path.endsWith(DataDirectory.CONFIG_NAME)).isPresent()) {
       throw CommandFailure.usage(
           "This command is for a cluster on this machine: expected its data directory, found "
-              + text()
+              + effectiveValue()
               + ".",
           "Name it with --cluster.");
     }
-    return file.map(named -> named.resolveSibling("")).orElseGet(() -> Path.of(text()));
+    return file.map(path -> path.resolveSibling("")).orElseGet(() -> Path.of(effectiveValue()));
   }
 
   /** Returns where this machine's processes write their logs. */
   public Path logDirectory() {
-    return file().filter(named -> !named.endsWith(DataDirectory.CONFIG_NAME)).isPresent()
+    return file().filter(path -> !path.endsWith(DataDirectory.CONFIG_NAME)).isPresent()
         ? config().logDirectory()
         : directory().resolve("logs");
   }
@@ -142,11 +144,14 @@ public final class ClusterOption {
   public Path configFile() {
     if (isUrl()) {
       throw CommandFailure.usage(
-          "This command needs the addresses of the nodes, and " + text() + " is a balancer.",
+          "This command needs the addresses of the nodes, and "
+              + effectiveValue()
+              + " is a balancer.",
           "Name the cluster file or the data directory with --cluster.");
     }
     return file()
-        .or(() -> Optional.of(Path.of(text(), DataDirectory.CONFIG_NAME)).filter(Files::exists))
+        .or(() ->
+            Optional.of(Path.of(effectiveValue(), DataDirectory.CONFIG_NAME)).filter(Files::exists))
         .orElseThrow(this::noCluster);
   }
 
@@ -158,30 +163,30 @@ public final class ClusterOption {
    * Reads the configuration, applying the overrides of the environment and of the running cluster.
    */
   public ClusterConfig config() {
-    return config(overRunningCluster(Overrides.of(List.of(), System.getenv())));
+    return config(withRunningOverrides(Overrides.of(List.of(), System.getenv())));
   }
 
   /**
    * Returns the given overrides layered over those of the running {@code flotilla up} process, if
    * there is one.
    */
-  public Overrides overRunningCluster(Overrides own) {
+  public Overrides withRunningOverrides(Overrides overrides) {
     Path file = configFile();
-    if (!DataDirectory.maintains(file)) {
-      return own;
+    if (!DataDirectory.isManaged(file)) {
+      return overrides;
     }
     try {
       return ProcessFile.read(file.resolveSibling(""))
-          .map(running -> own.over(running.settingsInForce()))
-          .orElse(own);
+          .map(running -> overrides.inherit(running.activeOverrides()))
+          .orElse(overrides);
     } catch (CommandFailure damaged) {
-      return own; // Commands that depend on cluster.json report the damage.
+      return overrides; // Commands that depend on cluster.json report the damage.
     }
   }
 
   public CommandFailure noCluster() {
     return CommandFailure.failed(
-        "No cluster runs from " + text() + ".",
+        "No cluster runs from " + effectiveValue() + ".",
         "Start one with: flotilla up (or say which cluster with --cluster).");
   }
 
@@ -190,9 +195,9 @@ public final class ClusterOption {
    * the option is not needed.
    */
   public String argument() {
-    return named().isEmpty() || text().equals(environment.get(VARIABLE))
+    return explicitValue().isEmpty() || effectiveValue().equals(environment.get(CLUSTER_VARIABLE))
         ? ""
-        : " --cluster " + text();
+        : " --cluster " + effectiveValue();
   }
 
   /**
@@ -200,8 +205,8 @@ public final class ClusterOption {
    *
    * @throws CommandFailure if the text has none of these forms
    */
-  public static URI parse(String given) {
-    String url = given.contains("://") ? given : "http://" + given;
+  public static URI parseUrl(String address) {
+    String url = address.contains("://") ? address : "http://" + address;
     try {
       URI uri = URI.create(url.endsWith("/") ? url.substring(0, url.length() - 1) : url);
       if (uri.getHost() != null && List.of("http", "https").contains(uri.getScheme())) {
@@ -210,6 +215,7 @@ public final class ClusterOption {
     } catch (IllegalArgumentException e) {
       // Fall through to the usage error.
     }
-    throw CommandFailure.usage("Expected a URL such as http://127.0.0.1:8080, found " + given, "");
+    throw CommandFailure.usage(
+        "Expected a URL such as http://127.0.0.1:8080, found " + address, "");
   }
 }

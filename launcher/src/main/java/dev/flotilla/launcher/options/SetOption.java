@@ -16,7 +16,7 @@ public final class SetOption {
       paramLabel = "KEY=VALUE",
       description =
           "Replaces a key of the cluster file for this run, as in --set timings.heartbeat=100ms. The environment variable FLOTILLA_TIMINGS_HEARTBEAT does the same; the flag wins.")
-  private List<String> sets = new ArrayList<>();
+  private List<String> settings = new ArrayList<>();
 
   @Option(
       names = "--insecure",
@@ -31,14 +31,16 @@ public final class SetOption {
   /**
    * Returns the overrides from these options and the environment.
    *
-   * @param more further {@code path=value} settings, from options that are shorthand for a setting
+   * @param additional further {@code path=value} settings, from options that are shorthand for a
+   *     setting
    */
-  public Overrides overrides(List<String> more) {
-    return Overrides.of(Stream.concat(all().stream(), more.stream()).toList(), System.getenv());
+  public Overrides overrides(List<String> additional) {
+    return Overrides.of(
+        Stream.concat(allSettings().stream(), additional.stream()).toList(), System.getenv());
   }
 
-  private List<String> all() {
-    List<String> all = new ArrayList<>(sets);
+  private List<String> allSettings() {
+    List<String> all = new ArrayList<>(settings);
     if (insecure) {
       all.add("insecure=true");
     }
@@ -47,6 +49,6 @@ public final class SetOption {
 
   /** Returns these options as arguments for a child process. */
   public List<String> arguments() {
-    return all().stream().flatMap(set -> Stream.of("--set", set)).toList();
+    return allSettings().stream().flatMap(set -> Stream.of("--set", set)).toList();
   }
 }

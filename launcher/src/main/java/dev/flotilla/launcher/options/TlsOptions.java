@@ -24,7 +24,7 @@ public final class TlsOptions {
       defaultValue = "${env:FLOTILLA_CA}",
       description =
           "Certificate authorities for https, as a PEM file. Default: FLOTILLA_CA if set, else those of the data directory's cluster, else the system's.")
-  private @Nullable Path file;
+  private @Nullable Path caFile;
 
   @Option(
       names = "--cert",
@@ -42,21 +42,23 @@ public final class TlsOptions {
    * @param defaults the files of the cluster in the data directory
    */
   public Optional<CertificateFiles> files(Optional<CertificateFiles> defaults) {
-    Path own = given(certificate);
-    Path authorities = given(file);
-    if (own == null) {
+    Path clientCertificate = emptyToNull(certificate);
+    Path authorities = emptyToNull(caFile);
+    if (clientCertificate == null) {
       return authorities == null ? defaults : Optional.empty();
     }
     if (authorities == null) {
       authorities =
-          defaults.map(CertificateFiles::authorities).orElse(own.resolveSibling("ca.crt"));
+          defaults
+              .map(CertificateFiles::authorities)
+              .orElse(clientCertificate.resolveSibling("ca.crt"));
     }
-    String name = String.valueOf(own.getFileName()).replaceFirst("\\.[^.]*$", "");
+    String name = String.valueOf(clientCertificate.getFileName()).replaceFirst("\\.[^.]*$", "");
     return Optional.of(
         new CertificateFiles(
             authorities,
-            own,
-            own.resolveSibling(name + ".key"),
+            clientCertificate,
+            clientCertificate.resolveSibling(name + ".key"),
             authorities.resolveSibling("ca.crl")));
   }
 
@@ -66,12 +68,12 @@ public final class TlsOptions {
    * @throws CommandFailure if the file is missing or invalid
    */
   public Optional<Path> authorities() {
-    Optional<Path> authorities = Optional.ofNullable(given(file));
-    authorities.ifPresent(TlsOptions::trusting);
+    Optional<Path> authorities = Optional.ofNullable(emptyToNull(caFile));
+    authorities.ifPresent(TlsOptions::loadTrustContext);
     return authorities;
   }
 
-  private static @Nullable Path given(@Nullable Path path) {
+  private static @Nullable Path emptyToNull(@Nullable Path path) {
     return path == null || path.toString().isEmpty() ? null : path;
   }
 
@@ -85,8 +87,8 @@ public final class TlsOptions {
   public @Nullable SSLContext context(Optional<CertificateFiles> defaults) {
     Optional<CertificateFiles> files = files(defaults);
     if (files.isEmpty()) {
-      Path authorities = given(file);
-      return authorities == null ? null : trusting(authorities);
+      Path authorities = emptyToNull(caFile);
+      return authorities == null ? null : loadTrustContext(authorities);
     }
     return load(files.get()).sslContext();
   }
@@ -98,14 +100,14 @@ public final class TlsOptions {
     if (files.isPresent()) {
       return load(files.get()).forClient();
     }
-    Path authorities = given(file);
+    Path authorities = emptyToNull(caFile);
     if (authorities == null) {
       return null;
     }
     try {
       return GrpcSslContexts.forClient().trustManager(Pem.certificates(authorities)).build();
     } catch (IOException | IllegalArgumentException e) {
-      throw unusable(authorities, e.toString());
+      throw invalidCaFile(authorities, e.toString());
     }
   }
 
@@ -125,22 +127,22 @@ public final class TlsOptions {
     } catch (IOException e) {
       throw CommandFailure.failed(
           "There is no usable certificate: " + e.getMessage() + ".",
-          Pem.isDenied(e)
-              ? ProcessCredentials.deniedAdvice()
+          Pem.isAccessDenied(e)
+              ? ProcessCredentials.permissionDeniedAdvice()
               : "Make one with: flotilla cert create");
     }
   }
 
-  private static SSLContext trusting(Path file) {
+  private static SSLContext loadTrustContext(Path caFile) {
     try {
-      return Pem.trusting(file);
+      return Pem.clientContext(caFile);
     } catch (IOException e) {
-      throw unusable(file, e.toString());
+      throw invalidCaFile(caFile, e.toString());
     }
   }
 
-  private static CommandFailure unusable(Path file, String why) {
+  private static CommandFailure invalidCaFile(Path caFile, String reason) {
     return CommandFailure.usage(
-        "--ca: expected a PEM file with certificates: " + file + ": " + why, "");
+        "--ca: expected a PEM file with certificates: " + caFile + ": " + reason, "");
   }
 }

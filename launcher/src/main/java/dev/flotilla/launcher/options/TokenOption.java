@@ -26,18 +26,18 @@ public final class TokenOption {
   public @Nullable String token() {
     if (file == null) {
       String token = System.getenv("FLOTILLA_TOKEN");
-      return token == null || token.isBlank() ? null : checked(token, "FLOTILLA_TOKEN");
+      return token == null || token.isBlank() ? null : validate(token, "FLOTILLA_TOKEN");
     }
     try {
-      return checked(TextFile.read(file), "--token-file");
+      return validate(TextFile.read(file), "--token-file");
     } catch (IOException e) {
       throw CommandFailure.usage(
-          "--token-file: %s cannot be read: %s".formatted(file, TextFile.why(e)), "");
+          "--token-file: %s cannot be read: %s".formatted(file, TextFile.describeFailure(e)), "");
     }
   }
 
   /** Strips and validates a token. The error message omits the text, which is secret. */
-  private static String checked(String text, String source) {
+  private static String validate(String text, String source) {
     String token = text.strip();
     if (!token.matches("\\p{Graph}+")) {
       throw CommandFailure.usage(

@@ -9,17 +9,17 @@ import dev.flotilla.backup.recover.GroupRecovery;
 import dev.flotilla.backup.recover.RecoveryPlan;
 import dev.flotilla.backup.recover.RecoveryRefused;
 import dev.flotilla.backup.recover.RecoveryRequest;
-import dev.flotilla.backup.restore.Floor;
+import dev.flotilla.backup.restore.CounterFloor;
 import dev.flotilla.launcher.archive.BackupFailures;
 import dev.flotilla.launcher.archive.OpenArchive;
 import dev.flotilla.launcher.archive.ProgressDisplay;
 import dev.flotilla.launcher.archive.TargetOptions;
-import dev.flotilla.launcher.archive.WorkFolder;
+import dev.flotilla.launcher.archive.WorkDirectory;
 import dev.flotilla.launcher.connect.ClusterConnection;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.options.ClusterOption;
-import dev.flotilla.launcher.options.FlagValues;
+import dev.flotilla.launcher.options.OptionConverters;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.raft.fsm.StateStorageException;
 import dev.flotilla.server.config.ClusterConfig;
@@ -58,7 +58,7 @@ import picocli.CommandLine.Parameters;
       "  flotilla recover g1 --lost n1,n2,n3 --archive /backups"
     })
 public final class RecoverCommand implements Callable<Integer> {
-  private static final int MAX_ANSWER_BYTES = 1_024;
+  private static final int MAX_INPUT_BYTES = 1_024;
 
   @Parameters(paramLabel = "GROUP", description = "The group without a majority.")
   private String group = "";
@@ -69,7 +69,7 @@ public final class RecoverCommand implements Callable<Integer> {
       paramLabel = "NODE",
       description =
           "The nodes that are gone for good. Leave out those that run again on an empty disk.")
-  private List<String> lost = new ArrayList<>();
+  private List<String> lostNodes = new ArrayList<>();
 
   @Option(
       names = "--archive",
@@ -109,14 +109,14 @@ public final class RecoverCommand implements Callable<Integer> {
       names = "--confirm",
       paramLabel = "GROUP",
       description = "The group's name once more, instead of the question.")
-  private @Nullable String confirmed;
+  private @Nullable String confirmedGroup;
 
   @Option(
       names = "--floor",
       paramLabel = "NUMBER",
       description =
           "Revisions continue at this number or above. Needed only if lost writes had revisions above the microseconds since 1970.")
-  private long floor;
+  private long revisionFloor;
 
   @Option(
       names = "--work-dir",
@@ -128,12 +128,12 @@ public final class RecoverCommand implements Callable<Integer> {
   @Option(
       names = "--timeout",
       paramLabel = "TIME",
-      converter = FlagValues.Wait.class,
+      converter = OptionConverters.Timeout.class,
       description = "A node that is silent for this long does not answer. Default: 10s.")
   private Duration timeout = Duration.ofSeconds(10);
 
   @Mixin private ClusterOption cluster = new ClusterOption();
-  @Mixin private TargetOptions target = new TargetOptions();
+  @Mixin private TargetOptions targetOptions = new TargetOptions();
 
   private final Terminal terminal;
   private final InputStream in;
@@ -150,79 +150,81 @@ public final class RecoverCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     checkOptions();
-    ClusterConfig file = cluster.config();
-    try (ClusterConnection connection = new ClusterConnection(file, timeout, false);
+    ClusterConfig config = cluster.config();
+    try (ClusterConnection connection = new ClusterConnection(config, timeout, false);
         GrpcRecoveryPorts ports =
             new GrpcRecoveryPorts(
-                FileLayout.of(file),
-                file.grpcAddresses(),
+                FileLayout.of(config),
+                config.grpcAddresses(),
                 connection.admin(),
                 connection.network(),
                 timeout);
-        OpenArchive backups = archive == null ? null : target.open(archive);
-        WorkFolder work = new WorkFolder(workDirectory);
+        OpenArchive backups = archive == null ? null : targetOptions.open(archive);
+        WorkDirectory work = new WorkDirectory(workDirectory);
         RecoveryPlan plan =
             new GroupRecovery(
                     ports,
-                    backups == null ? null : endOf(backups.archive()),
+                    backups == null ? null : newestArchivedLog(backups.archive()),
                     work.workspace(),
                     ProgressDisplay.meter(terminal))
-                .plan(new RecoveryRequest(group, lost, nodes, acceptEmpty, open, floor))) {
+                .plan(
+                    new RecoveryRequest(
+                        group, lostNodes, nodes, acceptEmpty, open, revisionFloor))) {
       plan.describe().forEach(terminal::line);
       if (dryRun) {
         terminal.line("Nothing was changed.");
       } else if (!plan.isDone()) {
         confirm();
-        carryOut(plan);
+        execute(plan);
       }
       return ExitCode.DONE;
     } catch (RecoveryRefused e) {
       throw CommandFailure.failed(String.valueOf(e.getMessage()), e.advice(), e);
     } catch (IOException | StateStorageException e) {
-      throw BackupFailures.ofRebuilding(e, "three times the group's data");
+      throw BackupFailures.ofRebuild(e, "three times the group's data");
     }
   }
 
   private void checkOptions() {
-    if (floor < 0 || floor >= Floor.LIMIT) {
-      throw CommandFailure.usage("--floor must be from 0 to " + (Floor.LIMIT - 1) + ".", "");
+    if (revisionFloor < 0 || revisionFloor >= CounterFloor.LIMIT) {
+      throw CommandFailure.usage("--floor must be from 0 to " + (CounterFloor.LIMIT - 1) + ".", "");
     }
     if (generation != null && archive == null) {
       throw CommandFailure.usage("--generation needs --archive.", "");
     }
-    if (confirmed != null && !confirmed.equals(group)) {
-      throw CommandFailure.usage("--confirm names " + confirmed + ", not " + group + ".", "");
+    if (confirmedGroup != null && !confirmedGroup.equals(group)) {
+      throw CommandFailure.usage("--confirm names " + confirmedGroup + ", not " + group + ".", "");
     }
   }
 
-  private ArchivedLog endOf(Archive backups) throws IOException {
+  private ArchivedLog newestArchivedLog(Archive backups) throws IOException {
     RestorePoint end = backups.choose(new RestoreGoal.End(), generation);
-    end.notices().forEach(terminal::problem);
+    end.notices().forEach(terminal::printErr);
     return new ArchivedLog(backups, end, generation != null);
   }
 
   private void confirm() throws IOException {
-    if (confirmed != null) {
+    if (confirmedGroup != null) {
       return;
     }
     terminal.line();
     terminal.line(terminal.bold("To go on, type the group's name, " + group + ":"));
     // Read without buffering, so that input meant for a script's next command is not consumed.
-    byte[] answer = new byte[MAX_ANSWER_BYTES];
+    byte[] input = new byte[MAX_INPUT_BYTES];
     int length = 0;
-    for (int next; length < answer.length && (next = in.read()) >= 0 && next != '\n'; ) {
-      answer[length++] = (byte) next;
+    for (int next; length < input.length && (next = in.read()) >= 0 && next != '\n'; ) {
+      input[length++] = (byte) next;
     }
-    if (!new String(answer, 0, length, StandardCharsets.UTF_8).strip().equals(group)) {
+    if (!new String(input, 0, length, StandardCharsets.UTF_8).strip().equals(group)) {
       throw CommandFailure.failed(
           "That is not the group's name. Nothing was changed.",
           "A script gives it with --confirm " + group + ".");
     }
   }
 
-  private void carryOut(RecoveryPlan plan) {
+  private void execute(RecoveryPlan plan) {
     try {
-      List<String> result = plan.carryOut();
+      List<String> result = plan.execute();
       terminal.line();
       result.forEach(terminal::line);
     } catch (IOException e) {

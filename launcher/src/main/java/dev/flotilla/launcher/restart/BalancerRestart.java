@@ -15,11 +15,11 @@ import java.util.function.BooleanSupplier;
  * again.
  */
 final class BalancerRestart {
-  private static final String BALANCER = "{balancer}";
-  private static final String HOST = "{host}";
+  private static final String BALANCER_PLACEHOLDER = "{balancer}";
+  private static final String HOST_PLACEHOLDER = "{host}";
 
   /** The access to the balancers and to the shell, which tests replace. */
-  interface Ports {
+  interface Environment {
     List<BalancerSummary> balancers();
 
     boolean isReady(BalancerSummary balancer);
@@ -28,15 +28,19 @@ final class BalancerRestart {
   }
 
   private final String template;
-  private final Ports ports;
+  private final Environment environment;
   private final Poller poller;
   private final Terminal terminal;
   private final RestartOptions options;
 
   BalancerRestart(
-      String template, Ports ports, Poller poller, Terminal terminal, RestartOptions options) {
+      String template,
+      Environment environment,
+      Poller poller,
+      Terminal terminal,
+      RestartOptions options) {
     this.template = template;
-    this.ports = ports;
+    this.environment = environment;
     this.poller = poller;
     this.terminal = terminal;
     this.options = options;
@@ -48,12 +52,12 @@ final class BalancerRestart {
    *
    * @throws CommandFailure if a restart would leave the clients without a balancer
    */
-  List<BalancerSummary> order() {
-    List<BalancerSummary> all = ports.balancers();
+  List<BalancerSummary> restartOrder() {
+    List<BalancerSummary> all = environment.balancers();
     all.stream()
         .filter(each -> !each.runs())
         .forEach(each ->
-            terminal.problem(
+            terminal.printErr(
                 "warning: the balancer %s is %s, and is not restarted"
                     .formatted(each.name(), each.state())));
     List<BalancerSummary> running =
@@ -79,13 +83,16 @@ final class BalancerRestart {
 
   String commandFor(BalancerSummary balancer) {
     String host = HostPort.parse(balancer.http()).map(HostPort::host).orElse("");
-    return OperatorShell.fill(OperatorShell.fill(template, BALANCER, balancer.name()), HOST, host);
+    return OperatorShell.substitute(
+        OperatorShell.substitute(template, BALANCER_PLACEHOLDER, balancer.name()),
+        HOST_PLACEHOLDER,
+        host);
   }
 
   void run(List<BalancerSummary> order) throws InterruptedException {
     for (BalancerSummary balancer : order) {
       String name = balancer.name();
-      terminal.whenInterrupted(
+      terminal.setInterruptNotice(
           "No further balancer is restarted, but "
               + name
               + " may be down; see flotilla balancers.");
@@ -93,28 +100,29 @@ final class BalancerRestart {
           () ->
               options.allowDowntime
                   || order.stream()
-                      .anyMatch(other -> !other.equals(balancer) && ports.isReady(other)),
+                      .anyMatch(other -> !other.equals(balancer) && environment.isReady(other)),
           "No other balancer is ready to take the clients of " + name + ".");
       long startedMillis =
-          find(name).filter(now -> now.sinceMillis() != 0).orElse(balancer).sinceMillis();
+          find(name).filter(current -> current.sinceMillis() != 0).orElse(balancer).sinceMillis();
       if (startedMillis == 0) {
-        terminal.problem(
+        terminal.printErr(
             "warning: "
                 + name
                 + " is not registered, so only the command's end shows that it has restarted");
       }
       terminal.progress("restarting the balancer " + name);
-      ports.run(commandFor(balancer));
+      environment.run(commandFor(balancer));
       // Below release 0.6's feature level (the cluster-wide format version), balancers do not
       // register their start time, so only readiness can be checked.
       await(
           () ->
               find(name)
-                  .filter(now ->
-                      now.runs()
+                  .filter(current ->
+                      current.runs()
                           && (startedMillis == 0
-                              || (now.sinceMillis() != 0 && now.sinceMillis() != startedMillis)))
-                  .filter(ports::isReady)
+                              || (current.sinceMillis() != 0
+                                  && current.sinceMillis() != startedMillis)))
+                  .filter(environment::isReady)
                   .isPresent(),
           "The balancer " + name + " has not restarted and become ready.");
       terminal.line("The balancer " + name + " is restarted.");
@@ -122,13 +130,13 @@ final class BalancerRestart {
   }
 
   private Optional<BalancerSummary> find(String name) {
-    return ports.balancers().stream().filter(each -> each.name().equals(name)).findFirst();
+    return environment.balancers().stream().filter(each -> each.name().equals(name)).findFirst();
   }
 
-  private void await(BooleanSupplier condition, String otherwise) throws InterruptedException {
+  private void await(BooleanSupplier condition, String timeoutMessage) throws InterruptedException {
     if (!poller.until(condition, options.timeout, RestartSteps.POLL_MILLIS)) {
       throw CommandFailure.noQuorum(
-          otherwise, "No further balancer is restarted. See flotilla balancers.");
+          timeoutMessage, "No further balancer is restarted. See flotilla balancers.");
     }
   }
 }

@@ -16,13 +16,13 @@ record OperatorShell(Duration timeout) {
    * Matches the values that are safe to substitute into a command. Nodes and balancers choose their
    * own names, so a value must not contain shell metacharacters or look like an option.
    */
-  private static final Pattern PLAIN = Pattern.compile("[A-Za-z0-9:_][A-Za-z0-9.:_%-]*");
+  private static final Pattern SAFE_VALUE = Pattern.compile("[A-Za-z0-9:_][A-Za-z0-9.:_%-]*");
 
-  private static final int SHOWN_BYTES = 2_000;
+  private static final int OUTPUT_TAIL_BYTES = 2_000;
   private static final long POLL_MILLIS = 20;
 
-  static String fill(String command, String placeholder, String value) {
-    if (command.contains(placeholder) && !PLAIN.matcher(value).matches()) {
+  static String substitute(String command, String placeholder, String value) {
+    if (command.contains(placeholder) && !SAFE_VALUE.matcher(value).matches()) {
       throw CommandFailure.failed(
           "'%s' cannot stand for %s in a shell command.".formatted(value, placeholder), "");
     }
@@ -32,15 +32,15 @@ record OperatorShell(Duration timeout) {
   /**
    * Runs a command with {@code sh -c}.
    *
-   * @param meanwhile called repeatedly while the command runs
+   * @param onPoll called repeatedly while the command runs
    */
-  void run(String command, Runnable meanwhile) throws InterruptedException {
+  void run(String command, Runnable onPoll) throws InterruptedException {
     try {
       // Capture the output in a file, because a server that the command leaves running would get a
       // broken pipe.
       Path output = Files.createTempFile("flotilla-restart", ".out");
       try {
-        run(command, output, meanwhile);
+        run(command, output, onPoll);
       } finally {
         Files.deleteIfExists(output);
       }
@@ -49,7 +49,7 @@ record OperatorShell(Duration timeout) {
     }
   }
 
-  private void run(String command, Path output, Runnable meanwhile)
+  private void run(String command, Path output, Runnable onPoll)
       throws IOException, InterruptedException {
     Process process =
         new ProcessBuilder("sh", "-c", command)
@@ -57,24 +57,24 @@ record OperatorShell(Duration timeout) {
             .redirectOutput(output.toFile())
             .start();
     process.getOutputStream().close();
-    boolean ended =
+    boolean exited =
         Poller.SYSTEM.until(
             () -> {
-              meanwhile.run();
+              onPoll.run();
               return !process.isAlive();
             },
             timeout,
             POLL_MILLIS);
-    if (!ended) {
+    if (!exited) {
       ProcessHandle[] children = process.descendants().toArray(ProcessHandle[]::new);
       process.destroyForcibly();
       for (ProcessHandle child : children) {
         child.destroy();
       }
     }
-    if (!ended || process.exitValue() != 0) {
+    if (!exited || process.exitValue() != 0) {
       String outcome =
-          ended ? "ended with exit code " + process.exitValue() : "did not end in time";
+          exited ? "ended with exit code " + process.exitValue() : "did not end in time";
       throw CommandFailure.failed(
           "The command %s: %s%n%s".formatted(outcome, command, tail(output)).strip(), "");
     }
@@ -82,8 +82,8 @@ record OperatorShell(Duration timeout) {
 
   private static String tail(Path file) throws IOException {
     try (InputStream in = Files.newInputStream(file)) {
-      in.skipNBytes(Math.max(0, Files.size(file) - SHOWN_BYTES));
-      return new String(in.readNBytes(SHOWN_BYTES), StandardCharsets.UTF_8);
+      in.skipNBytes(Math.max(0, Files.size(file) - OUTPUT_TAIL_BYTES));
+      return new String(in.readNBytes(OUTPUT_TAIL_BYTES), StandardCharsets.UTF_8);
     }
   }
 }

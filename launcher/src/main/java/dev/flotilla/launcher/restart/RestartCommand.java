@@ -10,7 +10,7 @@ import dev.flotilla.launcher.cluster.Poller;
 import dev.flotilla.launcher.cluster.ProcessFile;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
-import dev.flotilla.launcher.options.FlagValues;
+import dev.flotilla.launcher.options.OptionConverters;
 import dev.flotilla.launcher.options.OutputOption;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.proto.control.v1.Restart;
@@ -56,7 +56,7 @@ import picocli.CommandLine.Spec;
       "  flotilla restart end n1                      afterwards"
     })
 public final class RestartCommand implements Callable<Integer> {
-  private static final String NODE = "The node's name.";
+  private static final String NODE_HELP = "The node's name.";
 
   @Spec private @Nullable CommandSpec spec;
   @Mixin private RestartOptions options = new RestartOptions();
@@ -83,12 +83,12 @@ public final class RestartCommand implements Callable<Integer> {
       paramLabel = "NODE",
       split = ",",
       description = "Restarts only these nodes, even if they are down. Default: all.")
-  private List<String> names = new ArrayList<>();
+  private List<String> nodeNames = new ArrayList<>();
 
   @Option(
       names = "--warm-up",
       paramLabel = "TIME",
-      converter = FlagValues.Wait.class,
+      converter = OptionConverters.Timeout.class,
       description =
           "How long a restarted node warms up as a follower before the next node stops. A JVM is slow in its first minute. Default: no wait.")
   private Duration warmUp = Duration.ZERO;
@@ -108,18 +108,20 @@ public final class RestartCommand implements Callable<Integer> {
       throw CommandFailure.usage(
           "Missing required option: '--rolling'.", "See flotilla restart --help.");
     }
-    boolean onlyBalancers = balancerCommand != null && exec == null && names.isEmpty();
+    boolean onlyBalancers = balancerCommand != null && exec == null && nodeNames.isEmpty();
     RollingRestart.Restarter restarter =
-        exec != null ? new ShellRestarter(exec, options.timeout) : onlyBalancers ? null : local();
+        exec != null
+            ? new ShellRestarter(exec, options.timeout)
+            : onlyBalancers ? null : localRestarter();
     try (RestartConnection cluster = connect(options)) {
       BalancerRestart balancers =
           new BalancerRestart(
               Objects.toString(balancerCommand, ""),
-              cluster.balancerPorts(new OperatorShell(options.timeout)),
+              cluster.balancerEnvironment(new OperatorShell(options.timeout)),
               Poller.SYSTEM,
               terminal,
               options);
-      List<BalancerSummary> order = balancerCommand == null ? List.of() : balancers.order();
+      List<BalancerSummary> order = balancerCommand == null ? List.of() : balancers.restartOrder();
       if (restarter != null) {
         restartNodes(cluster, restarter);
       }
@@ -138,7 +140,7 @@ public final class RestartCommand implements Callable<Integer> {
     // a single node.
     RestartSteps steps = steps(cluster, options, options.allowDowntime || exec == null);
     RollingRestart restart = new RollingRestart(cluster, steps, Poller.SYSTEM, terminal);
-    List<Node> nodes = restart.order(names);
+    List<Node> nodes = restart.restartOrder(nodeNames);
     // Build all commands up front, so that a name that is unsafe in a shell fails before the first
     // node stops.
     List<String> plan =
@@ -157,7 +159,7 @@ public final class RestartCommand implements Callable<Integer> {
     }
   }
 
-  private RollingRestart.Restarter local() {
+  private RollingRestart.Restarter localRestarter() {
     Path directory;
     try {
       directory = options.cluster.directory();
@@ -178,7 +180,7 @@ public final class RestartCommand implements Callable<Integer> {
     LocalCluster nodes = new LocalCluster(directory);
     return (node, _) -> {
       try {
-        nodes.act(Action.RESTART, node.name());
+        nodes.perform(Action.RESTART, node.name());
       } catch (RefusedException e) {
         throw CommandFailure.failed(node.name() + ": " + e.getMessage() + ".", "", e);
       }
@@ -191,11 +193,11 @@ public final class RestartCommand implements Callable<Integer> {
   int check(
       @Mixin RestartOptions options,
       @Mixin OutputOption output,
-      @Parameters(paramLabel = "NODE", description = NODE) String name) {
-    requireAlone();
+      @Parameters(paramLabel = "NODE", description = NODE_HELP) String name) {
+    rejectParentOptions();
     try (RestartConnection cluster = connect(options)) {
       List<String> obstacles =
-          steps(cluster, options).check(RestartSteps.find(cluster.view(), name));
+          steps(cluster, options).check(RestartSteps.findNode(cluster.view(), name));
       output.print(
           terminal,
           Json.object("node", name, "mayStop", obstacles.isEmpty(), "obstacles", obstacles),
@@ -214,20 +216,20 @@ public final class RestartCommand implements Callable<Integer> {
       @Option(
               names = "--for",
               paramLabel = "TIME",
-              converter = FlagValues.Wait.class,
+              converter = OptionConverters.Timeout.class,
               defaultValue = "10m",
               description =
                   "How long other restarts and the repair of this node wait, unless it is ended earlier. Default: 10m.")
           Duration validity,
-      @Parameters(paramLabel = "NODE", description = NODE) String name)
+      @Parameters(paramLabel = "NODE", description = NODE_HELP) String name)
       throws InterruptedException {
-    requireAlone();
+    rejectParentOptions();
     try (RestartConnection cluster = connect(options)) {
       ClusterView view = cluster.view();
-      Node node = RestartSteps.find(view, name);
+      Node node = RestartSteps.findNode(view, name);
       RestartSteps steps = steps(cluster, options);
-      steps.requireSpare(view, node);
-      terminal.whenInterrupted(
+      steps.requireQuorumWithout(view, node);
+      terminal.setInterruptNotice(
           "The turn may be reserved. To give it up: flotilla restart cancel "
               + name
               + options.cluster.argument());
@@ -244,18 +246,18 @@ public final class RestartCommand implements Callable<Integer> {
       description = "Waits until the node has restarted and caught up, and lets the next one go.")
   int end(
       @Mixin RestartOptions options,
-      @Parameters(paramLabel = "NODE", description = NODE) String name)
+      @Parameters(paramLabel = "NODE", description = NODE_HELP) String name)
       throws InterruptedException {
-    requireAlone();
+    rejectParentOptions();
     try (RestartConnection cluster = connect(options)) {
-      Node node = RestartSteps.find(cluster.view(), name);
+      Node node = RestartSteps.findNode(cluster.view(), name);
       RestartSteps steps = steps(cluster, options);
       Optional<Restart> started = steps.current().filter(it -> it.getNode() == node.id());
-      terminal.whenInterrupted(
+      terminal.setInterruptNotice(
           "A reserved turn stays until it expires. Repeat the command to end it.");
       // Without a permit, as when the command is repeated, the node need only be running and caught
       // up, whether or not its process is new.
-      steps.awaitReturn(
+      steps.awaitCaughtUp(
           node, started.orElse(Restart.newBuilder().setNode(node.id()).build()), () -> {});
       if (started.isPresent()) {
         steps.release(started.get());
@@ -268,11 +270,11 @@ public final class RestartCommand implements Callable<Integer> {
   @Command(name = "cancel", description = "Gives up a node's turn without waiting for the node.")
   int cancel(
       @Mixin RestartOptions options,
-      @Parameters(paramLabel = "NODE", description = NODE) String name)
+      @Parameters(paramLabel = "NODE", description = NODE_HELP) String name)
       throws InterruptedException {
-    requireAlone();
+    rejectParentOptions();
     try (RestartConnection cluster = connect(options)) {
-      Node node = RestartSteps.find(cluster.view(), name);
+      Node node = RestartSteps.findNode(cluster.view(), name);
       RestartSteps steps = steps(cluster, options);
       Optional<Restart> started = steps.current().filter(it -> it.getNode() == node.id());
       if (started.isPresent()) {
@@ -290,7 +292,7 @@ public final class RestartCommand implements Callable<Integer> {
    * Rejects options that precede a subcommand. The subcommand would ignore them, and might then act
    * on the wrong cluster.
    */
-  private void requireAlone() {
+  private void rejectParentOptions() {
     if (!Objects.requireNonNull(spec).commandLine().getParseResult().matchedOptions().isEmpty()) {
       throw CommandFailure.usage(
           "Options go after begin, end, check or cancel.",

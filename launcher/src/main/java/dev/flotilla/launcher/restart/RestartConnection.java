@@ -28,7 +28,7 @@ import java.util.concurrent.TimeUnit;
  */
 final class RestartConnection implements RestartSteps.Cluster, AutoCloseable {
   private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(3);
-  private static final int TRANSFER_MILLIS = 3_000;
+  private static final int TRANSFER_TIMEOUT_MILLIS = 3_000;
 
   private final ClusterConnection nodes;
   private final MetaConnection meta;
@@ -49,15 +49,15 @@ final class RestartConnection implements RestartSteps.Cluster, AutoCloseable {
     meta = new MetaConnection(FileLayout.of(nodes.config()), nodes.network());
     permit =
         new RestartPermit(
-            StateStore.in(meta.store()),
+            StateStore.backedBy(meta.store()),
             nodes::fetchView,
             System::currentTimeMillis,
-            operator(),
+            operatorName(),
             new SecureRandom().nextLong());
   }
 
-  BalancerRestart.Ports balancerPorts(OperatorShell shell) {
-    return new BalancerRestart.Ports() {
+  BalancerRestart.Environment balancerEnvironment(OperatorShell shell) {
+    return new BalancerRestart.Environment() {
       @Override
       public List<BalancerSummary> balancers() {
         return KnownBalancers.merge(
@@ -76,7 +76,7 @@ final class RestartConnection implements RestartSteps.Cluster, AutoCloseable {
     };
   }
 
-  private static String operator() {
+  private static String operatorName() {
     String user = System.getProperty("user.name");
     try {
       return user + "@" + InetAddress.getLocalHost().getHostName();
@@ -101,8 +101,10 @@ final class RestartConnection implements RestartSteps.Cluster, AutoCloseable {
         .admin()
         .transferLeadership(
             node.address(),
-            TransferLeadershipRequest.newBuilder().setTimeoutMillis(TRANSFER_MILLIS).build(),
-            Deadline.after(2 * TRANSFER_MILLIS, TimeUnit.MILLISECONDS))
+            TransferLeadershipRequest.newBuilder()
+                .setTimeoutMillis(TRANSFER_TIMEOUT_MILLIS)
+                .build(),
+            Deadline.after(2 * TRANSFER_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS))
         .join();
   }
 

@@ -1,7 +1,7 @@
 package dev.flotilla.launcher.restart;
 
 import dev.flotilla.launcher.options.ClusterOption;
-import dev.flotilla.launcher.options.FlagValues;
+import dev.flotilla.launcher.options.OptionConverters;
 import dev.flotilla.server.config.ProcessCredentials;
 import java.time.Duration;
 import picocli.CommandLine.Mixin;
@@ -14,7 +14,7 @@ final class RestartOptions {
   @Option(
       names = "--timeout",
       paramLabel = "TIME",
-      converter = FlagValues.Wait.class,
+      converter = OptionConverters.Timeout.class,
       description =
           "How long each wait may take: for a node's turn, for its restart, and for it to catch up. Default: 2m.")
   Duration timeout = Duration.ofMinutes(2);

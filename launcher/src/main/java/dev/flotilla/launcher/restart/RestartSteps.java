@@ -61,7 +61,7 @@ final class RestartSteps {
    *
    * @throws CommandFailure if the cluster has no such node
    */
-  static Node find(ClusterView view, String name) {
+  static Node findNode(ClusterView view, String name) {
     return view.nodes().stream()
         .filter(node -> node.id() != 0 && node.name().equals(name))
         .findFirst()
@@ -73,22 +73,23 @@ final class RestartSteps {
    * Fails immediately if a group has too few voters to keep its quorum without the node, because
    * waiting cannot help. Only warns if downtime is allowed.
    */
-  void requireSpare(ClusterView view, Node node) {
+  void requireQuorumWithout(ClusterView view, Node node) {
     List<String> groups = new RestartRule(view).groupsThatNeed(node.id());
     if (groups.isEmpty()) {
       return;
     }
-    String fact = "%s cannot serve without %s".formatted(String.join(", ", groups), node.name());
+    String message = "%s cannot serve without %s".formatted(String.join(", ", groups), node.name());
     if (!allowDowntime) {
       throw CommandFailure.noQuorum(
-          fact + ".", "Nothing was restarted. Add voters, or accept that with --allow-downtime.");
+          message + ".",
+          "Nothing was restarted. Add voters, or accept that with --allow-downtime.");
     }
-    terminal.problem("warning: " + fact + ".");
+    terminal.printErr("warning: " + message + ".");
   }
 
   /** Returns the reasons why the node must not stop at present, or an empty list if it may stop. */
   List<String> check(Node node) {
-    return orTrouble(() -> cluster.permit().check(node.id(), allowDowntime));
+    return catchMetaFailure(() -> cluster.permit().check(node.id(), allowDowntime));
   }
 
   /**
@@ -96,15 +97,15 @@ final class RestartSteps {
    *
    * @throws CommandFailure on timeout
    */
-  void awaitCompanions(Node node, List<Node> companions) throws InterruptedException {
+  void awaitColocated(Node node, List<Node> colocated) throws InterruptedException {
     List<String> obstacles =
         await(
             node.name() + " waits: ",
             () ->
-                companions.stream()
+                colocated.stream()
                     .flatMap(other ->
                         check(other).stream()
-                            .map(why -> other.name() + " stops with it, and " + why))
+                            .map(reason -> other.name() + " stops with it, and " + reason))
                     .toList());
     if (!obstacles.isEmpty()) {
       throw mustNotStop(node, obstacles);
@@ -123,21 +124,21 @@ final class RestartSteps {
    * @throws CommandFailure if the permit could not be acquired in time
    */
   Restart begin(Node node, Duration validity) throws InterruptedException {
-    AtomicReference<Restart> taken = new AtomicReference<>();
+    AtomicReference<Restart> acquired = new AtomicReference<>();
     List<String> obstacles =
         await(
             node.name() + " waits: ",
             () -> {
-              RestartPermit.Answer answer =
-                  cluster.permit().take(node.id(), allowDowntime, validity);
-              answer.restart().ifPresent(taken::set);
-              return answer.obstacles();
+              RestartPermit.Answer result =
+                  cluster.permit().tryAcquire(node.id(), allowDowntime, validity);
+              result.restart().ifPresent(acquired::set);
+              return result.obstacles();
             });
-    Restart restart = taken.get();
+    Restart restart = acquired.get();
     if (restart == null) {
       throw mustNotStop(node, obstacles);
     }
-    moveLeaders(node);
+    drainLeaderships(node);
     return restart;
   }
 
@@ -145,20 +146,20 @@ final class RestartSteps {
    * Transfers the node's leaderships on a best-effort basis. A failure does not block the restart,
    * because a node also transfers its leaderships on SIGTERM.
    */
-  private void moveLeaders(Node node) {
-    String why = "";
+  private void drainLeaderships(Node node) {
+    String reason = "";
     for (int attempt = 0; attempt <= TRANSFER_ATTEMPTS; attempt++) {
-      List<String> led = new RestartRule(cluster.view()).groupsLedBy(node.id());
-      if (led.isEmpty()) {
+      List<String> ledGroups = new RestartRule(cluster.view()).groupsLedBy(node.id());
+      if (ledGroups.isEmpty()) {
         return;
       }
       if (attempt == TRANSFER_ATTEMPTS) {
-        terminal.problem(
+        terminal.printErr(
             "note: %s still leads %s (%s). It transfers leadership itself on SIGTERM."
-                .formatted(node.name(), String.join(", ", led), why));
+                .formatted(node.name(), String.join(", ", ledGroups), reason));
         return;
       }
-      why =
+      reason =
           cluster
               .transferLeaderships(node)
               .map(reply ->
@@ -174,20 +175,20 @@ final class RestartSteps {
   /**
    * Waits until a new process of the node has caught up in all its groups.
    *
-   * @param meanwhile called several times per second during the wait
+   * @param onPoll called several times per second during the wait
    * @throws CommandFailure on timeout
    */
-  void awaitReturn(Node node, Restart restart, Runnable meanwhile) throws InterruptedException {
-    List<String> left =
+  void awaitCaughtUp(Node node, Restart restart, Runnable onPoll) throws InterruptedException {
+    List<String> obstacles =
         await(
             "waiting for " + node.name() + ", which ",
             () -> {
-              meanwhile.run();
-              return new RestartRule(cluster.view()).whyNotBack(restart).stream().toList();
+              onPoll.run();
+              return new RestartRule(cluster.view()).incompleteReason(restart).stream().toList();
             });
-    if (!left.isEmpty()) {
+    if (!obstacles.isEmpty()) {
       throw CommandFailure.noQuorum(
-          "%s is not back: it %s.".formatted(node.name(), left.getFirst()),
+          "%s is not back: it %s.".formatted(node.name(), obstacles.getFirst()),
           "See flotilla status and the log of " + node.name() + ".");
     }
   }
@@ -195,24 +196,24 @@ final class RestartSteps {
   /** Returns the restart that is in progress, if any. */
   Optional<Restart> current() throws InterruptedException {
     AtomicReference<Restart> found = new AtomicReference<>();
-    requireMeta(() -> cluster.permit().current().ifPresent(found::set));
+    retryMetaCall(() -> cluster.permit().current().ifPresent(found::set));
     return Optional.ofNullable(found.get());
   }
 
   void release(Restart restart) throws InterruptedException {
-    requireMeta(() -> cluster.permit().release(restart));
+    retryMetaCall(() -> cluster.permit().release(restart));
   }
 
-  private void requireMeta(Runnable call) throws InterruptedException {
-    List<String> trouble =
+  private void retryMetaCall(Runnable call) throws InterruptedException {
+    List<String> errors =
         await(
             "waiting for ",
             () -> {
               call.run();
               return List.of();
             });
-    if (!trouble.isEmpty()) {
-      throw CommandFailure.noQuorum(trouble.getFirst() + ".", "See flotilla status.");
+    if (!errors.isEmpty()) {
+      throw CommandFailure.noQuorum(errors.getFirst() + ".", "See flotilla status.");
     }
   }
 
@@ -224,7 +225,7 @@ final class RestartSteps {
       throws InterruptedException {
     return poller.poll(
         () -> {
-          List<String> found = orTrouble(obstacles);
+          List<String> found = catchMetaFailure(obstacles);
           found.stream().findFirst().ifPresent(first -> terminal.progress(prefix + first));
           return found;
         },
@@ -237,7 +238,7 @@ final class RestartSteps {
    * Runs a call, and returns a failure of the metadata group as an obstacle so that the caller can
    * retry. Such failures are expected, because restarts cause leader changes in that group.
    */
-  static List<String> orTrouble(Supplier<List<String>> call) {
+  static List<String> catchMetaFailure(Supplier<List<String>> call) {
     try {
       return call.get();
     } catch (CompletionException e) {

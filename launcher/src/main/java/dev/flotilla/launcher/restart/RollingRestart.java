@@ -27,10 +27,10 @@ final class RollingRestart {
     /**
      * Triggers the restart of a node.
      *
-     * @param meanwhile a callback that must be run at least every few seconds, to renew the permit
+     * @param onPoll a callback that must be run at least every few seconds, to renew the permit
      * @throws CommandFailure if the restart has failed and is no longer in progress
      */
-    void restart(Node node, Runnable meanwhile) throws InterruptedException;
+    void restart(Node node, Runnable onPoll) throws InterruptedException;
 
     /** Returns whether restarting one node is known to stop the other node too. */
     default boolean alsoStops(Node restarted, Node other) {
@@ -41,7 +41,7 @@ final class RollingRestart {
   /**
    * How long the permit remains valid without renewal, for example after this process is killed.
    */
-  private static final Duration VALIDITY = Duration.ofMinutes(1);
+  private static final Duration PERMIT_TTL = Duration.ofMinutes(1);
 
   private final RestartSteps.Cluster cluster;
   private final RestartSteps steps;
@@ -63,19 +63,19 @@ final class RollingRestart {
    * @param names the nodes to restart, or an empty list for all nodes; all must then be responsive,
    *     because a node may be down on purpose
    */
-  List<Node> order(List<String> names) {
+  List<Node> restartOrder(List<String> names) {
     ClusterView view = cluster.view();
     List<Node> nodes =
         names.isEmpty()
             ? view.nodes().stream().filter(node -> node.answers() || isMember(node, view)).toList()
-            : names.stream().distinct().map(name -> RestartSteps.find(view, name)).toList();
-    List<Node> silent = nodes.stream().filter(node -> !node.answers()).toList();
-    if (names.isEmpty() && !silent.isEmpty()) {
+            : names.stream().distinct().map(name -> RestartSteps.findNode(view, name)).toList();
+    List<Node> unresponsive = nodes.stream().filter(node -> !node.answers()).toList();
+    if (names.isEmpty() && !unresponsive.isEmpty()) {
       throw CommandFailure.noQuorum(
-          "No answer from " + names(silent) + ".",
+          "No answer from " + names(unresponsive) + ".",
           "Nothing was restarted. See flotilla status, or name the nodes to restart with --nodes.");
     }
-    nodes.forEach(node -> steps.requireSpare(view, node));
+    nodes.forEach(node -> steps.requireQuorumWithout(view, node));
     RestartRule rule = new RestartRule(view);
     return nodes.stream()
         .sorted(
@@ -111,12 +111,13 @@ final class RollingRestart {
               "Nothing was restarted. Give a command that restarts only {node}.");
         }
       }
-      companions(view, node, restarter).forEach(other -> steps.requireSpare(view, other));
+      colocatedNodes(view, node, restarter)
+          .forEach(other -> steps.requireQuorumWithout(view, other));
     }
   }
 
   /** Returns the other nodes that stop when the given node is restarted. */
-  private static List<Node> companions(ClusterView view, Node node, Restarter restarter) {
+  private static List<Node> colocatedNodes(ClusterView view, Node node, Restarter restarter) {
     return view.nodes().stream()
         .filter(other -> other.id() != node.id() && restarter.alsoStops(node, other))
         .toList();
@@ -125,14 +126,16 @@ final class RollingRestart {
   void run(List<Node> nodes, Restarter restarter, Duration warmUp) throws InterruptedException {
     requireMajorities(nodes, restarter);
     for (int done = 0; done < nodes.size(); done++) {
-      String rest = "To go on from here, add: --nodes " + names(nodes.subList(done, nodes.size()));
-      terminal.whenInterrupted(
+      String resumeAdvice =
+          "To go on from here, add: --nodes " + names(nodes.subList(done, nodes.size()));
+      terminal.setInterruptNotice(
           "No further node is restarted, but %s may be down; see flotilla status. %s"
-              .formatted(nodes.get(done).name(), rest));
+              .formatted(nodes.get(done).name(), resumeAdvice));
       try {
         restart(nodes.get(done), restarter, warmUp);
       } catch (CommandFailure e) {
-        throw new CommandFailure(e.exitCode(), e.text(), (e.advice() + " " + rest).strip(), e);
+        throw new CommandFailure(
+            e.exitCode(), e.text(), (e.advice() + " " + resumeAdvice).strip(), e);
       }
     }
     terminal.line(
@@ -143,19 +146,19 @@ final class RollingRestart {
 
   private void restart(Node node, Restarter restarter, Duration warmUp)
       throws InterruptedException {
-    steps.awaitCompanions(node, companions(cluster.view(), node, restarter));
-    Restart restart = steps.begin(node, VALIDITY);
+    steps.awaitColocated(node, colocatedNodes(cluster.view(), node, restarter));
+    Restart restart = steps.begin(node, PERMIT_TTL);
     long startNanos = poller.nanoTime();
-    Renewal renewal = new Renewal(restart);
+    PermitRenewal renewal = new PermitRenewal(restart);
     try {
       terminal.progress("restarting " + node.name());
       restarter.restart(node, renewal);
-      steps.awaitReturn(node, restart, renewal);
+      steps.awaitCaughtUp(node, restart, renewal);
     } catch (CommandFailure e) {
       // Releasing the permit is safe, because RestartRule prevents other nodes from stopping while
       // their quorum depends on this one. One attempt is enough, because the permit expires.
       var _ =
-          RestartSteps.orTrouble(() -> {
+          RestartSteps.catchMetaFailure(() -> {
             cluster.permit().release(restart);
             return List.of();
           });
@@ -163,18 +166,18 @@ final class RollingRestart {
     }
     double seconds = (poller.nanoTime() - startNanos) / 1e9;
     String version =
-        cluster.view().node(node.id()).map(now -> now.status().getVersion()).orElse("");
+        cluster.view().node(node.id()).map(current -> current.status().getVersion()).orElse("");
     terminal.line(
         String.format(Locale.ROOT, "%s restarted and caught up in %.1f s", node.name(), seconds)
             + (version.equals(node.status().getVersion()) ? "" : ", now with version " + version));
     poller.until(
         () -> {
           renewal.run();
-          return renewal.lost;
+          return renewal.permitLost;
         },
         warmUp,
         RestartSteps.POLL_MILLIS);
-    if (renewal.lost) {
+    if (renewal.permitLost) {
       throw CommandFailure.failed("The restart was cancelled from elsewhere.", "");
     }
     steps.release(restart);
@@ -185,21 +188,22 @@ final class RollingRestart {
   }
 
   /** A callback that renews the permit whenever the renewal interval has elapsed. */
-  private final class Renewal implements Runnable {
+  private final class PermitRenewal implements Runnable {
     private final Restart restart;
     private long lastNanos = poller.nanoTime();
-    private boolean lost;
+    private boolean permitLost;
 
-    Renewal(Restart restart) {
+    PermitRenewal(Restart restart) {
       this.restart = restart;
     }
 
     @Override
     public void run() {
-      if (!lost && poller.nanoTime() - lastNanos >= RestartPermit.RENEWAL.toNanos()) {
+      if (!permitLost
+          && poller.nanoTime() - lastNanos >= RestartPermit.RENEWAL_INTERVAL.toNanos()) {
         var _ =
-            RestartSteps.orTrouble(() -> {
-              lost = !cluster.permit().renew(restart, VALIDITY);
+            RestartSteps.catchMetaFailure(() -> {
+              permitLost = !cluster.permit().renew(restart, PERMIT_TTL);
               return List.of();
             });
         lastNanos = poller.nanoTime();

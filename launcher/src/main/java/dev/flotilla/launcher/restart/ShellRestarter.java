@@ -17,13 +17,13 @@ import java.util.function.Function;
  * substituted for placeholders.
  */
 final class ShellRestarter implements RollingRestart.Restarter {
-  private static final String NODE = "{node}";
-  private static final String HOST = "{host}";
+  private static final String NODE_PLACEHOLDER = "{node}";
+  private static final String HOST_PLACEHOLDER = "{host}";
 
   private final String template;
   private final Duration timeout;
   private final Function<String, List<InetAddress>> resolver;
-  private final Map<String, List<InetAddress>> addresses = new HashMap<>();
+  private final Map<String, List<InetAddress>> addressCache = new HashMap<>();
 
   /**
    * Creates a restarter for a command template.
@@ -41,7 +41,7 @@ final class ShellRestarter implements RollingRestart.Restarter {
    */
   ShellRestarter(String template, Duration timeout, Function<String, List<InetAddress>> resolver) {
     this.resolver = resolver;
-    if (!template.contains(NODE) && !template.contains(HOST)) {
+    if (!template.contains(NODE_PLACEHOLDER) && !template.contains(HOST_PLACEHOLDER)) {
       throw CommandFailure.usage(
           "The command of --exec needs {node} or {host}, or it would be the same for every node.",
           "As in: --exec 'ssh {host} sudo systemctl restart flotilla-node@{node}'");
@@ -52,20 +52,23 @@ final class ShellRestarter implements RollingRestart.Restarter {
 
   /** Returns the command that restarts the node. */
   String commandFor(Node node) {
-    return OperatorShell.fill(OperatorShell.fill(template, NODE, node.name()), HOST, host(node));
+    return OperatorShell.substitute(
+        OperatorShell.substitute(template, NODE_PLACEHOLDER, node.name()),
+        HOST_PLACEHOLDER,
+        host(node));
   }
 
   @Override
   public boolean alsoStops(Node restarted, Node other) {
-    return !template.contains(NODE) && isOneMachine(host(restarted), host(other));
+    return !template.contains(NODE_PLACEHOLDER) && isSameMachine(host(restarted), host(other));
   }
 
-  private boolean isOneMachine(String one, String other) {
+  private boolean isSameMachine(String one, String other) {
     return one.equalsIgnoreCase(other) || !Collections.disjoint(addresses(one), addresses(other));
   }
 
   private List<InetAddress> addresses(String host) {
-    return addresses.computeIfAbsent(host, resolver).stream()
+    return addressCache.computeIfAbsent(host, resolver).stream()
         .map(address -> address.isLoopbackAddress() ? InetAddress.getLoopbackAddress() : address)
         .toList();
   }
@@ -83,7 +86,7 @@ final class ShellRestarter implements RollingRestart.Restarter {
   }
 
   @Override
-  public void restart(Node node, Runnable meanwhile) throws InterruptedException {
-    new OperatorShell(timeout).run(commandFor(node), meanwhile);
+  public void restart(Node node, Runnable onPoll) throws InterruptedException {
+    new OperatorShell(timeout).run(commandFor(node), onPoll);
   }
 }

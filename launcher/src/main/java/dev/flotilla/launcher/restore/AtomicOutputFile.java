@@ -20,20 +20,21 @@ import java.util.Objects;
  */
 final class AtomicOutputFile implements Closeable {
   private final Path file;
-  private final Path unfinished;
+  private final Path temporary;
   private final FileChannel channel;
 
   /** Creates the temporary file, replacing one that a killed command may have left behind. */
   AtomicOutputFile(Path file) {
     this.file = file.toAbsolutePath();
-    unfinished = this.file.resolveSibling("." + file.getFileName() + ".unfinished");
+    temporary = this.file.resolveSibling("." + file.getFileName() + ".unfinished");
     try {
-      Files.deleteIfExists(unfinished);
-      channel = PrivateFiles.createFile(unfinished);
+      Files.deleteIfExists(temporary);
+      channel = PrivateFiles.createFile(temporary);
     } catch (IOException e) {
-      throw CommandFailure.failed(file + " cannot be written: " + TextFile.why(e) + ".", "", e);
+      throw CommandFailure.failed(
+          file + " cannot be written: " + TextFile.describeFailure(e) + ".", "", e);
     }
-    unfinished.toFile().deleteOnExit();
+    temporary.toFile().deleteOnExit();
   }
 
   /**
@@ -46,13 +47,13 @@ final class AtomicOutputFile implements Closeable {
 
   void commit() throws IOException {
     channel.force(true);
-    Files.move(unfinished, file, StandardCopyOption.ATOMIC_MOVE);
+    Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
     PrivateFiles.sync(Objects.requireNonNull(file.getParent()));
   }
 
   @Override
   public void close() throws IOException {
     channel.close();
-    Files.deleteIfExists(unfinished);
+    Files.deleteIfExists(temporary);
   }
 }

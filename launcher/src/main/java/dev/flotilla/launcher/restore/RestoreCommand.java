@@ -7,9 +7,9 @@ import dev.flotilla.backup.restore.RestoreRefusedException;
 import dev.flotilla.backup.restore.RestoreSource;
 import dev.flotilla.backup.restore.RestoreTarget;
 import dev.flotilla.backup.restore.RestoredCluster;
-import dev.flotilla.backup.seed.FounderException;
-import dev.flotilla.backup.seed.Founders;
 import dev.flotilla.backup.seed.GrpcSeedNode;
+import dev.flotilla.backup.seed.SeedDistributor;
+import dev.flotilla.backup.seed.SeedNodeException;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateChange;
 import dev.flotilla.control.upgrade.UpgradeReport;
@@ -18,15 +18,15 @@ import dev.flotilla.kv.KvSettings;
 import dev.flotilla.launcher.archive.BackupFailures;
 import dev.flotilla.launcher.archive.ProgressDisplay;
 import dev.flotilla.launcher.archive.RestoreOptions;
-import dev.flotilla.launcher.archive.WorkFolder;
+import dev.flotilla.launcher.archive.WorkDirectory;
 import dev.flotilla.launcher.cluster.SettingWarnings;
+import dev.flotilla.launcher.connect.BootstrapChecks;
 import dev.flotilla.launcher.connect.ClusterConnection;
 import dev.flotilla.launcher.connect.ClusterOptions;
-import dev.flotilla.launcher.connect.NewCluster;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.offline.RdbRestoreSource;
-import dev.flotilla.launcher.options.FlagValues;
+import dev.flotilla.launcher.options.OptionConverters;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.proto.client.v1.ClusterLevel;
 import dev.flotilla.proto.kv.v1.Settings;
@@ -83,18 +83,18 @@ import picocli.CommandLine.Parameters;
       "  flotilla restore a.rdb b.rdb.gz -c cluster.yaml --open     from the masters of a Redis Cluster"
     })
 public final class RestoreCommand implements Callable<Integer> {
-  private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(2);
-  private static final String REPEAT = "Repeat the command to finish the restore.";
+  private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(2);
+  private static final String RETRY_ADVICE = "Repeat the command to finish the restore.";
 
   @Parameters(
       paramLabel = "TARGET",
       arity = "1..*",
       description =
           "A folder, s3://BUCKET/PREFIX, the file of etcdctl snapshot save, or RDB files, which may be gzipped.")
-  private List<String> targets = new ArrayList<>();
+  private List<String> locations = new ArrayList<>();
 
   @Mixin private ClusterOptions options = new ClusterOptions();
-  @Mixin private RestoreOptions restore = new RestoreOptions();
+  @Mixin private RestoreOptions restoreOptions = new RestoreOptions();
 
   @Option(
       names = "--dry-run",
@@ -117,7 +117,7 @@ public final class RestoreCommand implements Callable<Integer> {
       names = "--timeout",
       paramLabel = "DURATION",
       defaultValue = "30s",
-      converter = FlagValues.Wait.class,
+      converter = OptionConverters.Timeout.class,
       description = "How long to wait for nodes, and then for leaders. Default: ${DEFAULT-VALUE}.")
   private Duration timeout = Duration.ofSeconds(30);
 
@@ -164,7 +164,8 @@ public final class RestoreCommand implements Callable<Integer> {
   public Integer call() throws InterruptedException {
     try {
       if (describe) {
-        try (RestoreSource source = restore.open(targets, ScratchFiles.ofSystem(), terminal)) {
+        try (RestoreSource source =
+            restoreOptions.open(locations, ScratchFiles.ofSystem(), terminal)) {
           if (readData) {
             check(source);
           }
@@ -172,22 +173,22 @@ public final class RestoreCommand implements Callable<Integer> {
               Json.text(Json.object("cluster", source.cluster(), "keyspaces", source.keyspaces())));
         }
       } else {
-        Overrides own = Overrides.of(overrides, System.getenv());
-        run(options.cluster().config(options.cluster().overRunningCluster(own)));
+        Overrides explicitOverrides = Overrides.of(overrides, System.getenv());
+        run(options.cluster().config(options.cluster().withRunningOverrides(explicitOverrides)));
       }
       return ExitCode.DONE;
     } catch (RestoreRefusedException e) {
-      throw NewCluster.refused(e.getMessage() + ".", e.advice());
-    } catch (FounderException e) {
-      throw new CommandFailure(ExitCode.NO_QUORUM, e.getMessage() + ".", REPEAT, e);
+      throw BootstrapChecks.preconditionFailed(e.getMessage() + ".", e.advice());
+    } catch (SeedNodeException e) {
+      throw new CommandFailure(ExitCode.NO_QUORUM, e.getMessage() + ".", RETRY_ADVICE, e);
     } catch (IOException | StateStorageException e) {
-      throw BackupFailures.ofRebuilding(e, "twice the data");
+      throw BackupFailures.ofRebuild(e, "twice the data");
     }
   }
 
   private void check(RestoreSource source) throws IOException {
     if (source instanceof RdbRestoreSource files) {
-      try (WorkFolder work = new WorkFolder(workDirectory)) {
+      try (WorkDirectory work = new WorkDirectory(workDirectory)) {
         files.check(
             KvSettings.of(
                 Settings.newBuilder()
@@ -198,7 +199,7 @@ public final class RestoreCommand implements Callable<Integer> {
             System.currentTimeMillis());
       }
     } else {
-      source.readThrough();
+      source.verify();
     }
   }
 
@@ -206,35 +207,41 @@ public final class RestoreCommand implements Callable<Integer> {
 
     // With a pending file, the caller is flotilla up, which has already printed these warnings.
     if (pendingFile == null) {
-      SettingWarnings.ofFile(config).forEach(terminal::problem);
+      SettingWarnings.ofFile(config).forEach(terminal::printErr);
     }
-    String place;
-    try (WorkFolder work = new WorkFolder(workDirectory);
-        RestoreSource source = restore.open(targets, new ScratchFiles(work.path()), terminal)) {
-      ClusterState founded =
+    String location;
+    try (WorkDirectory work = new WorkDirectory(workDirectory);
+        RestoreSource source =
+            restoreOptions.open(locations, new ScratchFiles(work.path()), terminal)) {
+      ClusterState initialState =
           (source instanceof RdbRestoreSource
-                  ? FileLayout.genesis(config)
-                  : FileLayout.genesisOfExisting(config))
+                  ? FileLayout.initialState(config)
+                  : FileLayout.initialStateForExistingData(config))
               .state();
-      Rebuild.requireKeyspaces(source.keyspaces(), founded);
+      Rebuild.requireKeyspaces(source.keyspaces(), initialState);
       document.put("cluster", config.clusterId());
       document.put("source", source.description());
-      place = source.place();
-      document.put("place", place);
-      document.put("time", Instant.ofEpochMilli(source.trueMillis()).toString());
+      location = source.canonicalLocation();
+      document.put("place", location);
+      document.put("time", Instant.ofEpochMilli(source.wallClockMillis()).toString());
       document.put("dryRun", dryRun);
-      source.notices().forEach(terminal::problem);
-      say((dryRun ? "Dry run of " : "Restoring ") + source.description() + " from " + place + ".");
+      source.notices().forEach(terminal::printErr);
+      printLine(
+          (dryRun ? "Dry run of " : "Restoring ")
+              + source.description()
+              + " from "
+              + location
+              + ".");
       if (dryRun) {
         try (RestoredCluster built =
-            build(source, founded, work.workspace(), ProgressDisplay.meter(text()))) {
+            build(source, initialState, work.workspace(), ProgressDisplay.meter(textTerminal()))) {
           built.requireWithin(limits(config));
         }
         options.print(terminal, document, "Nothing was changed.");
         return;
       }
       Map<Integer, GrpcSeedNode> nodes = new TreeMap<>();
-      try (ClusterConnection connection = new ClusterConnection(config, ANSWER_TIMEOUT, false)) {
+      try (ClusterConnection connection = new ClusterConnection(config, RESPONSE_TIMEOUT, false)) {
         for (ClusterConfig.Node node : config.nodes()) {
           nodes.put(
               node.id(), new GrpcSeedNode(node.name(), node.grpcAddress(), connection.network()));
@@ -242,10 +249,11 @@ public final class RestoreCommand implements Callable<Integer> {
         try {
           restore(
               source,
-              founded,
+              initialState,
               work.workspace(),
-              new NewCluster(config, connection, text(), timeout, options.cluster().argument()),
-              new RestoreTarget(new Founders(Map.copyOf(nodes)), founded));
+              new BootstrapChecks(
+                  config, connection, textTerminal(), timeout, options.cluster().argument()),
+              new RestoreTarget(new SeedDistributor(Map.copyOf(nodes)), initialState));
         } finally {
           nodes.values().forEach(GrpcSeedNode::close);
         }
@@ -259,60 +267,62 @@ public final class RestoreCommand implements Callable<Integer> {
                 config.clusterId(),
                 config.nodes().size(),
                 ClusterConfig.Group.names(config.groups(), " "),
-                place));
+                location));
   }
 
   private void restore(
       RestoreSource source,
-      ClusterState founded,
+      ClusterState initialState,
       Workspace workspace,
-      NewCluster cluster,
+      BootstrapChecks checks,
       RestoreTarget nodes)
       throws IOException, InterruptedException {
-    terminal.whenInterrupted(REPEAT);
+    terminal.setInterruptNotice(RETRY_ADVICE);
     // Use the highest feature level (cluster-wide format version) that all nodes support, because
     // nodes of an earlier release could not read metadata of a higher level.
-    int level = new UpgradeReport(cluster.awaitNodes("restore", _ -> false)).commonLevel();
-    Optional<List<Seed>> interrupted = nodes.interrupted();
+    int level = new UpgradeReport(checks.awaitNodes("restore", _ -> false)).commonLevel();
+    Optional<List<Seed>> interrupted = nodes.findPendingSeeds();
     document.put("resumed", interrupted.isPresent());
     List<Seed> seeds;
     if (interrupted.isPresent()) {
       seeds = interrupted.get();
-      String earlier = seeds.getFirst().getSource();
-      if (!earlier.equals(source.description())) {
-        throw NewCluster.refused(
-            "an interrupted restore has already founded groups on " + earlier + ".",
+      String earlierSource = seeds.getFirst().getSource();
+      if (!earlierSource.equals(source.description())) {
+        throw BootstrapChecks.preconditionFailed(
+            "an interrupted restore has already founded groups on " + earlierSource + ".",
             "Finish that one with --to or its files, or start the nodes again with empty folders.");
       }
-      say("An earlier run has sent all groups to the nodes. This one finishes it.");
+      printLine("An earlier run has sent all groups to the nodes. This one finishes it.");
     } else {
-      cluster.requireSameClusterFile();
+      checks.requireSameClusterFile();
       if (source instanceof RdbRestoreSource) {
         // RDB files never have access control, so check before the long read.
-        requireOpen(cluster, "an RDB file");
+        requireOpenAccessAllowed(checks, "an RDB file");
       }
-      ProgressMeter progress = ProgressDisplay.meter(text());
-      ClusterState wanted =
-          new StateChange(founded).put(ClusterLevel.newBuilder().setLevel(level).build()).result();
-      try (RestoredCluster built = build(source, wanted, workspace, progress)) {
-        built.requireWithin(limits(cluster.config()));
+      ProgressMeter progress = ProgressDisplay.meter(textTerminal());
+      ClusterState stateAtLevel =
+          new StateChange(initialState)
+              .put(ClusterLevel.newBuilder().setLevel(level).build())
+              .result();
+      try (RestoredCluster built = build(source, stateAtLevel, workspace, progress)) {
+        built.requireWithin(limits(checks.config()));
         if (!built.access().getEnabled()) {
-          requireOpen(cluster, "the backup");
+          requireOpenAccessAllowed(checks, "the backup");
         }
         seeds = nodes.stage(built.seeds(workspace, source.description()), progress);
       }
     }
-    nodes.found(seeds);
-    awaitService(cluster, level);
+    nodes.bootstrap(seeds);
+    awaitAvailable(checks, level);
     if (pendingFile != null) {
       Files.deleteIfExists(pendingFile);
     }
     nodes.finish(seeds);
   }
 
-  private void requireOpen(NewCluster cluster, String source) {
-    if (cluster.config().balancer().access() == null && !open) {
-      throw NewCluster.refused(
+  private void requireOpenAccessAllowed(BootstrapChecks checks, String source) {
+    if (checks.config().balancer().access() == null && !open) {
+      throw BootstrapChecks.preconditionFailed(
           source
               + " has no access control, so everybody who reaches a balancer could do everything.",
           "If that is intended, repeat the command with --open.");
@@ -325,42 +335,42 @@ public final class RestoreCommand implements Callable<Integer> {
   }
 
   private RestoredCluster build(
-      RestoreSource source, ClusterState founded, Workspace workspace, ProgressMeter progress)
+      RestoreSource source, ClusterState initialState, Workspace workspace, ProgressMeter progress)
       throws IOException {
     RestoredCluster built =
         source.rebuild(
-            founded,
+            initialState,
             new Rebuild.Options(
                 ChronoUnit.MICROS.between(Instant.EPOCH, Instant.now()),
                 source.millis(),
-                restore.floor(),
-                restore.shiftTtl(),
+                restoreOptions.floor(),
+                restoreOptions.shiftTtl(),
                 new SecureRandom().nextLong(1, Long.MAX_VALUE)),
             workspace,
             progress);
     RestoreReport report =
         new RestoreReport(built, source instanceof RdbRestoreSource files ? files.report() : null);
-    report.lines(terminal).forEach(this::say);
+    report.lines(terminal).forEach(this::printLine);
     document.putAll(report.document());
     return built;
   }
 
-  private void awaitService(NewCluster cluster, int level) throws InterruptedException {
-    List<String> without = cluster.awaitLeaders();
-    if (!without.isEmpty()) {
+  private void awaitAvailable(BootstrapChecks checks, int level) throws InterruptedException {
+    List<String> leaderless = checks.awaitLeaders();
+    if (!leaderless.isEmpty()) {
       throw CommandFailure.noQuorum(
           "All groups are founded, but there is no leader yet of %s."
-              .formatted(String.join(", ", without)),
-          REPEAT);
+              .formatted(String.join(", ", leaderless)),
+          RETRY_ADVICE);
     }
-    cluster.awaitLayout(level, REPEAT);
+    checks.awaitLayout(level, RETRY_ADVICE);
   }
 
-  private Terminal text() {
-    return options.json() ? terminal.withoutText() : terminal;
+  private Terminal textTerminal() {
+    return options.json() ? terminal.stderrOnly() : terminal;
   }
 
-  private void say(String line) {
-    text().line(line);
+  private void printLine(String line) {
+    textTerminal().line(line);
   }
 }

@@ -1,6 +1,6 @@
 package dev.flotilla.launcher.restore;
 
-import dev.flotilla.backup.restore.Floor;
+import dev.flotilla.backup.restore.CounterFloor;
 import dev.flotilla.backup.restore.RestoredCluster;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.launcher.terminal.Amounts;
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param imported the import counts if the source was RDB files, or null if it was a backup
  */
 record RestoreReport(RestoredCluster cluster, @Nullable CopyReport imported) {
-  private List<RestoredCluster.Group> groups() {
+  private List<RestoredCluster.Group> dataGroups() {
     return cluster.groups().stream()
         .filter(group -> !group.layout().getName().equals(GroupView.META))
         .toList();
@@ -36,7 +36,7 @@ record RestoreReport(RestoredCluster cluster, @Nullable CopyReport imported) {
 
   List<String> lines(Terminal terminal) {
     Table table = new Table("GROUP", "KIND", ">KEYS", ">SIZE");
-    groups()
+    dataGroups()
         .forEach(group ->
             table.row(
                 group.layout().getName(), kind(group), group.keys(), Amounts.bytes(group.bytes())));
@@ -44,10 +44,10 @@ record RestoreReport(RestoredCluster cluster, @Nullable CopyReport imported) {
     if (imported != null) {
       lines.add(
           "%,d keys read".formatted(imported.written())
-              + CopyReport.clause(imported.expired(), "expired")
-              + CopyReport.clause(
+              + CopyReport.formatCount(imported.expired(), "expired")
+              + CopyReport.formatCount(
                   imported.libraries(), imported.libraries() == 1 ? "library" : "libraries")
-              + CopyReport.clause(imported.failed(), "not imported"));
+              + CopyReport.formatCount(imported.failed(), "not imported"));
       return lines;
     }
     if (cluster.expiredKeys() > 0) {
@@ -55,12 +55,14 @@ record RestoreReport(RestoredCluster cluster, @Nullable CopyReport imported) {
           "Expired by now: %d of these keys. With --shift-ttl, keys keep the time that they had left."
               .formatted(cluster.expiredKeys()));
     }
-    long floor = cluster.origin().index();
+    long revisionFloor = cluster.origin().index();
     lines.add(
         "Revisions continue at %d.%s"
             .formatted(
-                floor,
-                floor < Floor.LIMIT ? "" : " That is above 2^53, so JavaScript rounds them."));
+                revisionFloor,
+                revisionFloor < CounterFloor.LIMIT
+                    ? ""
+                    : " That is above 2^53, so JavaScript rounds them."));
     AccessTable access = cluster.access();
     lines.add(
         access.getEnabled()
@@ -83,7 +85,7 @@ record RestoreReport(RestoredCluster cluster, @Nullable CopyReport imported) {
     AccessTable access = cluster.access();
     return Json.object(
         "groups",
-        groups().stream()
+        dataGroups().stream()
             .map(group ->
                 Json.object(
                     "name", group.layout().getName(),

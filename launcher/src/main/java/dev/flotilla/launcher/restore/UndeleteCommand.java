@@ -12,7 +12,7 @@ import dev.flotilla.launcher.archive.OpenArchive;
 import dev.flotilla.launcher.archive.ProgressDisplay;
 import dev.flotilla.launcher.archive.RestoreOptions;
 import dev.flotilla.launcher.archive.TargetOptions;
-import dev.flotilla.launcher.archive.WorkFolder;
+import dev.flotilla.launcher.archive.WorkDirectory;
 import dev.flotilla.launcher.connect.ClientOptions;
 import dev.flotilla.launcher.connect.ExchangeConnection;
 import dev.flotilla.launcher.exit.CommandFailure;
@@ -143,7 +143,7 @@ public final class UndeleteCommand implements Callable<Integer> {
           "Where the backup is unpacked. It needs room for twice the cluster's data. Default: the temporary folder.")
   private @Nullable Path workDirectory;
 
-  @Mixin private TargetOptions target = new TargetOptions();
+  @Mixin private TargetOptions targetOptions = new TargetOptions();
   @Mixin private ClientOptions options = new ClientOptions();
 
   private final Terminal terminal;
@@ -171,56 +171,59 @@ public final class UndeleteCommand implements Callable<Integer> {
       throw CommandFailure.usage("--format needs --file.", "");
     }
     try {
-      CopyReport report = file == null ? intoCluster(goal) : intoFile(goal, file);
+      CopyReport report = file == null ? copyToCluster(goal) : copyToFile(goal, file);
       print(report);
       return report.failed() == 0 ? ExitCode.DONE : ExitCode.FAILED;
     } catch (RestoreRefusedException e) {
       throw CommandFailure.failed(
-          BackupFailures.sentence(String.valueOf(e.getMessage())), e.advice(), e);
+          BackupFailures.toSentence(String.valueOf(e.getMessage())), e.advice(), e);
     } catch (IOException | StateStorageException e) {
-      throw BackupFailures.ofRebuilding(e, "twice the data");
+      throw BackupFailures.ofRebuild(e, "twice the data");
     }
   }
 
-  private CopyReport intoCluster(RestoreGoal goal) throws IOException, InterruptedException {
+  private CopyReport copyToCluster(RestoreGoal goal) throws IOException, InterruptedException {
     try (FlotillaClient client = options.connect()) {
-      int level;
+      int featureLevel;
       try (ExchangeConnection exchange = options.exchange()) {
-        level = exchange.level();
+        featureLevel = exchange.level();
       }
-      return read(
-          goal, false, (sources, scratch) -> write(sources, options.bulk(client), level, scratch));
+      return replayAndCopy(
+          goal,
+          false,
+          (sources, scratch) ->
+              write(sources, options.bulkConnection(client), featureLevel, scratch));
     }
   }
 
   private CopyReport write(
       Function<CopyReport, KeySource> sources,
       StoreConnection cluster,
-      int level,
+      int featureLevel,
       ScratchFiles scratch)
       throws InterruptedException {
     if (dryRun || overwrite) {
-      CopyReport check = newReport();
+      CopyReport dryRunReport = newReport();
       Copier.copy(
-          sources.apply(check),
-          new DryRunTarget(cluster, check),
+          sources.apply(dryRunReport),
+          new DryRunTarget(cluster, dryRunReport),
           options.progress(terminal, "checked"));
-      overwritten = overwrite ? check.kept() : 0;
+      overwritten = overwrite ? dryRunReport.kept() : 0;
       if (dryRun) {
-        return check;
+        return dryRunReport;
       }
     }
-    terminal.whenInterrupted("Some keys may be written. Repeat the command with the same time.");
+    terminal.setInterruptNotice("Some keys may be written. Repeat the command with the same time.");
     CopyReport report = newReport();
-    RandomGenerator stamps = new SplittableRandom(new SecureRandom().nextLong());
+    RandomGenerator random = new SplittableRandom(new SecureRandom().nextLong());
     return copy(
         sources,
         new StoreTarget(
-            cluster, level, !overwrite, System::currentTimeMillis, stamps, scratch, report),
+            cluster, featureLevel, !overwrite, System::currentTimeMillis, random, scratch, report),
         report);
   }
 
-  private CopyReport intoFile(RestoreGoal goal, Path path)
+  private CopyReport copyToFile(RestoreGoal goal, Path path)
       throws IOException, InterruptedException {
     if (path.toString().equals("-")
         || (Files.exists(path, LinkOption.NOFOLLOW_LINKS)
@@ -232,17 +235,18 @@ public final class UndeleteCommand implements Callable<Integer> {
           path + " exists already.", "Choose another name, or add --overwrite.");
     }
     boolean isRdb = format == null ? path.toString().endsWith(".rdb") : format != Format.JSONL;
-    if (isRdb && !scope.into().startsWith(RedisKeys.ROOT)) {
+    if (isRdb && !scope.destinationPrefix().startsWith(RedisKeys.ROOT)) {
       throw CommandFailure.usage(
           "An RDB file holds only the keys of Redis's databases.",
           "Give --database or --prefix redis/, or write JSON lines.");
     }
     CopyReport report = newReport();
     if (dryRun) {
-      return read(goal, !isRdb, (sources, _) -> copy(sources, new CountingTarget(report), report));
+      return replayAndCopy(
+          goal, !isRdb, (sources, _) -> copy(sources, new CountingTarget(report), report));
     }
     try (AtomicOutputFile out = new AtomicOutputFile(path)) {
-      read(
+      replayAndCopy(
           goal,
           !isRdb,
           (sources, scratch) ->
@@ -262,39 +266,44 @@ public final class UndeleteCommand implements Callable<Integer> {
   }
 
   private CopyReport copy(
-      Function<CopyReport, KeySource> sources, KeyTarget into, CopyReport report)
+      Function<CopyReport, KeySource> sources, KeyTarget destination, CopyReport report)
       throws InterruptedException {
-    Copier.copy(sources.apply(report), into, options.progress(terminal, "copied"));
+    Copier.copy(sources.apply(report), destination, options.progress(terminal, "copied"));
     return report;
   }
 
   private CopyReport newReport() {
-    return new CopyReport("not copied", terminal::problem);
+    return new CopyReport("not copied", terminal::printErr);
   }
 
-  private CopyReport read(RestoreGoal goal, boolean asStored, Destination destination)
+  private CopyReport replayAndCopy(
+      RestoreGoal goal, boolean keepStoredForm, Destination destination)
       throws IOException, InterruptedException {
-    Terminal text = options.json() ? terminal.withoutText() : terminal;
-    ProgressMeter progress = ProgressDisplay.meter(text);
-    String prefix = OneLine.ofBytes(scope.from().toByteArray());
-    try (WorkFolder work = new WorkFolder(workDirectory, SMALL_CACHE);
-        OpenArchive archive = target.open(location);
+    Terminal textTerminal = options.json() ? terminal.stderrOnly() : terminal;
+    ProgressMeter progress = ProgressDisplay.meter(textTerminal);
+    String prefix = OneLine.ofBytes(scope.sourcePrefix().toByteArray());
+    try (WorkDirectory work = new WorkDirectory(workDirectory, SMALL_CACHE);
+        OpenArchive archive = targetOptions.open(location);
         ArchiveSource source = ArchiveSource.open(archive.archive(), () -> {}, goal, generation)) {
       if (goal instanceof RestoreGoal.Time(long millis)) {
-        source.rollForward(millis, scope.from());
+        source.rollForward(millis, scope.sourcePrefix());
       }
-      Instant time = Instant.ofEpochMilli(source.trueMillis());
+      Instant time = Instant.ofEpochMilli(source.wallClockMillis());
       document.putAll(Json.object("cluster", source.cluster(), "time", time.toString()));
-      source.notices().forEach(terminal::problem);
-      text.line(
+      source.notices().forEach(terminal::printErr);
+      textTerminal.line(
           "Reading the prefix '%s' of the cluster %s, as of %s."
               .formatted(prefix, source.cluster(), time));
       BackupKeySource.Selection selection =
           new BackupKeySource.Selection(
-              scope.from(), scope.into(), source.millis(), shiftTtl, asStored);
+              scope.sourcePrefix(),
+              scope.destinationPrefix(),
+              source.millis(),
+              shiftTtl,
+              keepStoredForm);
       try (BackupKeys keys =
           new BackupKeys(source.replay(work.workspace(), progress), work.workspace(), progress)) {
-        if (!BackupKeySource.hasKeys(keys, scope.from())) {
+        if (!BackupKeySource.hasKeys(keys, scope.sourcePrefix())) {
           throw CommandFailure.notFound(
               "No key began with '%s' at %s.".formatted(prefix, time),
               "Give --to a time before the deletion. A prefix is plain text, and one of Redis's keys needs --database.");
@@ -329,12 +338,12 @@ public final class UndeleteCommand implements Callable<Integer> {
     List<String> lines = new ArrayList<>();
     lines.add(
         "%,d keys %s".formatted(written, dryRun ? "would be written" : "written")
-            + CopyReport.clause(overwritten, "of them over existing keys")
-            + CopyReport.clause(kept, "kept as they were")
-            + CopyReport.clause(report.expired(), "expired since")
-            + CopyReport.clause(
+            + CopyReport.formatCount(overwritten, "of them over existing keys")
+            + CopyReport.formatCount(kept, "kept as they were")
+            + CopyReport.formatCount(report.expired(), "expired since")
+            + CopyReport.formatCount(
                 report.libraries(), report.libraries() == 1 ? "library" : "libraries")
-            + CopyReport.clause(report.failed(), "not copied"));
+            + CopyReport.formatCount(report.failed(), "not copied"));
     if (kept > 0) {
       lines.add(
           "For the old values of the kept keys, use --into-database, --into-prefix or --overwrite.");

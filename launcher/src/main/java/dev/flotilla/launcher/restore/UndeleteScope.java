@@ -46,13 +46,13 @@ final class UndeleteScope {
     if (database == null && intoDatabase != null) {
       throw CommandFailure.usage("--into-database needs --database.", "");
     }
-    if (isUnknown(database) || isUnknown(intoDatabase)) {
+    if (isOutOfRange(database) || isOutOfRange(intoDatabase)) {
       throw CommandFailure.usage(
           "The databases are 0 to " + (CommandContext.DATABASES - 1) + ".", "");
     }
   }
 
-  private static boolean isUnknown(@Nullable Integer database) {
+  private static boolean isOutOfRange(@Nullable Integer database) {
     return database != null && (database < 0 || database >= CommandContext.DATABASES);
   }
 
@@ -60,17 +60,17 @@ final class UndeleteScope {
    * Returns the prefix of the selected keys as stored in the backup, including any Redis database
    * prefix.
    */
-  ByteString from() {
-    return stored(database, prefix);
+  ByteString sourcePrefix() {
+    return storedPrefix(database, prefix);
   }
 
-  /** Returns the prefix that replaces {@link #from} in the copied keys. */
-  ByteString into() {
-    return stored(
+  /** Returns the prefix that replaces {@link #sourcePrefix} in the copied keys. */
+  ByteString destinationPrefix() {
+    return storedPrefix(
         intoDatabase == null ? database : intoDatabase, intoPrefix == null ? prefix : intoPrefix);
   }
 
-  private static ByteString stored(@Nullable Integer database, @Nullable String prefix) {
+  private static ByteString storedPrefix(@Nullable Integer database, @Nullable String prefix) {
     ByteString text = ByteString.copyFromUtf8(prefix == null ? "" : prefix);
     return database == null ? text : RedisKeys.of(database, text);
   }

@@ -48,7 +48,7 @@ record BundleInstaller(ServiceHost host, MachineBundle bundle) {
       }
     }
     boolean isChanged =
-        !installed(MachineBundle.CLUSTER_FILE).equals(bundle.text(MachineBundle.CLUSTER_FILE));
+        !readInstalled(MachineBundle.CLUSTER_FILE).equals(bundle.text(MachineBundle.CLUSTER_FILE));
     boolean isMember = LayoutFile.read(host.path(bundle.machine().node().directory())).isPresent();
     writeFiles(user);
     for (String unit : services.keySet()) {
@@ -71,26 +71,29 @@ record BundleInstaller(ServiceHost host, MachineBundle bundle) {
   private Map<String, Map<String, HostPort>> services() {
     ClusterMachine machine = bundle.machine();
     Map<String, Map<String, HostPort>> services = new LinkedHashMap<>();
-    services.put("flotilla-node@" + machine.node().name(), bound(machine.nodeEndpoints()));
-    services.put("flotilla-balancer", bound(machine.balancer().ports()));
+    services.put(
+        "flotilla-node@" + machine.node().name(), listenAddresses(machine.nodeEndpoints()));
+    services.put("flotilla-balancer", listenAddresses(machine.balancer().ports()));
     return services;
   }
 
-  private static Map<String, HostPort> bound(Map<String, ClusterConfig.Endpoint> endpoints) {
-    Map<String, HostPort> bound = new TreeMap<>();
-    endpoints.forEach((key, endpoint) -> bound.put(key, endpoint.listen()));
-    return bound;
+  private static Map<String, HostPort> listenAddresses(
+      Map<String, ClusterConfig.Endpoint> endpoints) {
+    Map<String, HostPort> listenAddresses = new TreeMap<>();
+    endpoints.forEach((key, endpoint) -> listenAddresses.put(key, endpoint.listen()));
+    return listenAddresses;
   }
 
   private void writeFiles(UserPrincipal user) throws IOException {
-    String variables = installed("balancer.env").replaceAll("(?m)^" + NAME_VARIABLE + ".*\\R?", "");
+    String variables =
+        readInstalled("balancer.env").replaceAll("(?m)^" + NAME_VARIABLE + ".*\\R?", "");
     PrivateFile.write(
         path("balancer.env"),
         NAME_VARIABLE + bundle.machine().balancer().name() + "\n" + variables,
         PrivateFile.SECRET);
-    if (bundle.text(MachineBundle.REVOKED).isEmpty()) {
+    if (bundle.text(MachineBundle.CRL_FILE).isEmpty()) {
       // An existing CRL belongs to an earlier CA.
-      Files.deleteIfExists(path(MachineBundle.REVOKED));
+      Files.deleteIfExists(path(MachineBundle.CRL_FILE));
     }
     for (String name : bundle.files().keySet()) {
       if (name.endsWith(".key")) {
@@ -105,7 +108,7 @@ record BundleInstaller(ServiceHost host, MachineBundle bundle) {
     }
   }
 
-  private String installed(String name) throws IOException {
+  private String readInstalled(String name) throws IOException {
     return Files.exists(path(name)) ? Files.readString(path(name)) : "";
   }
 

@@ -1,6 +1,6 @@
 package dev.flotilla.launcher.setup;
 
-import dev.flotilla.launcher.connect.NewCluster;
+import dev.flotilla.launcher.connect.BootstrapChecks;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.server.config.ClusterConfig;
 import java.util.List;
@@ -16,7 +16,7 @@ import java.util.stream.IntStream;
  * preserved.
  */
 final class ClusterFileText {
-  static final int VOTERS = 3;
+  static final int VOTERS_PER_GROUP = 3;
 
   private static final Map<String, Integer> NODE_PORTS = Map.of("grpc", 7001, "http", 8081);
   private static final Map<String, Integer> BALANCER_PORTS =
@@ -38,8 +38,9 @@ final class ClusterFileText {
             groups:
             """
                 .formatted(name));
-    for (int group = 1; group <= addresses.size() / VOTERS; group++) {
-      text.append("  - {name: g%s, nodes: %s}\n".formatted(group, votersUpTo(group * VOTERS)));
+    for (int group = 1; group <= addresses.size() / VOTERS_PER_GROUP; group++) {
+      text.append(
+          "  - {name: g%s, nodes: %s}\n".formatted(group, votersUpTo(group * VOTERS_PER_GROUP)));
     }
     text.append(
         "  - {name: etcd, id: 100, kind: mvcc, nodes: %s}\n"
@@ -56,7 +57,9 @@ final class ClusterFileText {
   }
 
   private static List<String> votersUpTo(int last) {
-    return IntStream.rangeClosed(last - VOTERS + 1, last).mapToObj(id -> "n" + id).toList();
+    return IntStream.rangeClosed(last - VOTERS_PER_GROUP + 1, last)
+        .mapToObj(id -> "n" + id)
+        .toList();
   }
 
   private static String entry(String name, MachineAddress address, Map<String, Integer> ports) {
@@ -69,17 +72,17 @@ final class ClusterFileText {
   /**
    * Appends an entry to a top-level list.
    *
-   * @param model the addresses of an existing entry, whose ports the new entry reuses
+   * @param template the addresses of an existing entry, whose ports the new entry reuses
    */
   static String add(
       String text,
       String list,
       String name,
       MachineAddress address,
-      Map<String, ClusterConfig.Endpoint> model) {
+      Map<String, ClusterConfig.Endpoint> template) {
     MatchResult last = entries(text, list).getLast();
     Map<String, Integer> ports = new TreeMap<>();
-    model.forEach((key, endpoint) -> ports.put(key, endpoint.advertise().port()));
+    template.forEach((key, endpoint) -> ports.put(key, endpoint.advertise().port()));
     ports
         .keySet()
         // The namespaces are a nested list, which the operator has to add manually.
@@ -90,11 +93,11 @@ final class ClusterFileText {
 
   /** Deletes an entry of a top-level list. */
   static String remove(String text, String list, String name) {
-    Pattern named =
+    Pattern namePattern =
         Pattern.compile("(?m)^[^#\\n]*\\bname: *[\"']?" + Pattern.quote(name) + "(?![\\w.-])");
     MatchResult entry =
         entries(text, list).stream()
-            .filter(each -> named.matcher(each.group()).find())
+            .filter(each -> namePattern.matcher(each.group()).find())
             .findFirst()
             .orElseThrow(() -> notEditable(list));
     return text.substring(0, entry.start()) + text.substring(entry.end());
@@ -119,7 +122,7 @@ final class ClusterFileText {
   }
 
   private static CommandFailure notEditable(String list) {
-    return NewCluster.refused(
+    return BootstrapChecks.preconditionFailed(
         "this command cannot edit the list " + list + " of the cluster file.",
         "Write each of its entries on a line that starts with a dash.");
   }

@@ -6,9 +6,9 @@ import dev.flotilla.client.meta.MetaStore;
 import dev.flotilla.control.balancers.BalancerRoster;
 import dev.flotilla.launcher.cluster.HttpProbe;
 import dev.flotilla.launcher.cluster.Poller;
+import dev.flotilla.launcher.connect.BootstrapChecks;
 import dev.flotilla.launcher.connect.ClusterConnection;
 import dev.flotilla.launcher.connect.KnownBalancers;
-import dev.flotilla.launcher.connect.NewCluster;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.terminal.Terminal;
@@ -38,10 +38,10 @@ record ClusterSteps(
     Terminal terminal,
     BiFunction<Terminal, String, CommandLine> commands,
     Poller poller) {
-  private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(3);
+  private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(3);
   private static final Duration JOIN_TIMEOUT = Duration.ofSeconds(30);
   private static final long POLL_MILLIS = 250;
-  private static final String CHECK_MACHINES =
+  private static final String CHECK_MACHINES_ADVICE =
       "Check that each machine has its bundle from this directory, and that no firewall blocks its ports. Then repeat the command.";
 
   /**
@@ -51,16 +51,16 @@ record ClusterSteps(
    *
    * @return the valid tokens, by user
    */
-  Map<String, String> initialise(FirstUsers users, Duration timeout)
+  Map<String, String> initialise(InitialUsers users, Duration timeout)
       throws IOException, InterruptedException {
     ClusterConfig config = directory.config();
     if (config.balancer().access() != null) {
-      throw NewCluster.refused(
+      throw BootstrapChecks.preconditionFailed(
           "the users of this cluster are in the file of balancer.access.",
           "Initialise it with: flotilla init");
     }
-    boolean isRepeat = FirstUsers.NAMES.stream().map(users::tokenFile).anyMatch(Files::exists);
-    if (isRepeat) {
+    boolean isRerun = InitialUsers.NAMES.stream().map(users::tokenFile).anyMatch(Files::exists);
+    if (isRerun) {
       requireData(config, timeout);
     }
     try {
@@ -69,15 +69,15 @@ record ClusterSteps(
       throw new CommandFailure(
           e.exitCode(),
           e.text(),
-          e.exitCode() == ExitCode.NO_QUORUM ? CHECK_MACHINES : e.advice(),
+          e.exitCode() == ExitCode.NO_QUORUM ? CHECK_MACHINES_ADVICE : e.advice(),
           e);
     }
-    try (ClusterConnection cluster = new ClusterConnection(config, ANSWER_TIMEOUT, false);
+    try (ClusterConnection cluster = new ClusterConnection(config, RESPONSE_TIMEOUT, false);
         MetaConnection meta =
             new MetaConnection(FileLayout.of(cluster.config()), cluster.network());
         ClusterAccess access = new ClusterAccess(meta.store())) {
       Map<String, String> tokens = users.create(change -> access.change(change).join());
-      awaitBalancers(meta.store(), ClusterMachine.all(config), isRepeat, timeout);
+      awaitBalancers(meta.store(), ClusterMachine.all(config), isRerun, timeout);
       return tokens;
     } catch (CompletionException e) {
       throw CommandFailure.noQuorum(
@@ -91,13 +91,13 @@ record ClusterSteps(
    * run would bootstrap an empty cluster and replace the tokens.
    */
   private void requireData(ClusterConfig config, Duration timeout) throws InterruptedException {
-    try (ClusterConnection cluster = new ClusterConnection(config, ANSWER_TIMEOUT, false)) {
+    try (ClusterConnection cluster = new ClusterConnection(config, RESPONSE_TIMEOUT, false)) {
       if (!poller.until(
-          () -> NewCluster.isInitialised(config, cluster.fetchView()), timeout, POLL_MILLIS)) {
-        throw NewCluster.refused(
+          () -> BootstrapChecks.isInitialised(config, cluster.fetchView()), timeout, POLL_MILLIS)) {
+        throw BootstrapChecks.preconditionFailed(
             "this cluster was initialised before, but no node answers with its data.",
             "Check that the nodes run with their disks mounted, or see flotilla restore. For an empty cluster, delete "
-                + directory.tls()
+                + directory.tlsDirectory()
                 + "/*.token and repeat the command.");
       }
     }
@@ -108,25 +108,27 @@ record ClusterSteps(
    * requires only one, because a machine may be down.
    */
   private void awaitBalancers(
-      MetaStore meta, List<ClusterMachine> machines, boolean isRepeat, Duration timeout)
+      MetaStore meta, List<ClusterMachine> machines, boolean isRerun, Duration timeout)
       throws InterruptedException {
-    int tolerated = isRepeat ? machines.size() - 1 : 0;
+    int tolerated = isRerun ? machines.size() - 1 : 0;
     List<String> missing =
         poller.poll(
-            () -> unready(machines, KnownBalancers.read(meta, ANSWER_TIMEOUT)),
+            () -> unreadyBalancers(machines, KnownBalancers.read(meta, RESPONSE_TIMEOUT)),
             names -> names.size() <= tolerated,
             timeout,
             POLL_MILLIS);
     String problem = "these balancers are not ready: " + String.join(", ", missing) + ".";
     if (missing.size() > tolerated) {
-      throw CommandFailure.noQuorum("The cluster is initialised, but " + problem, CHECK_MACHINES);
+      throw CommandFailure.noQuorum(
+          "The cluster is initialised, but " + problem, CHECK_MACHINES_ADVICE);
     }
     if (!missing.isEmpty()) {
-      terminal.problem("warning: " + problem);
+      terminal.printErr("warning: " + problem);
     }
   }
 
-  private static List<String> unready(List<ClusterMachine> machines, BalancerRoster roster) {
+  private static List<String> unreadyBalancers(
+      List<ClusterMachine> machines, BalancerRoster roster) {
     List<String> ready =
         roster.alive().stream()
             .filter(balancer ->
@@ -148,13 +150,13 @@ record ClusterSteps(
             .filter(other -> !other.equals(machine))
             .map(other -> other.node().id())
             .toList();
-    if (others.size() < ClusterFileText.VOTERS) {
-      throw NewCluster.refused(
+    if (others.size() < ClusterFileText.VOTERS_PER_GROUP) {
+      throw BootstrapChecks.preconditionFailed(
           "a cluster needs three machines.",
           "First add the replacement, and install its bundle: flotilla setup add ADDRESS");
     }
     // A replacement that was installed a moment ago may not have registered yet.
-    try (ClusterConnection cluster = new ClusterConnection(config, ANSWER_TIMEOUT, false)) {
+    try (ClusterConnection cluster = new ClusterConnection(config, RESPONSE_TIMEOUT, false)) {
       poller.until(() -> registeredNodes(cluster).containsAll(others), JOIN_TIMEOUT, POLL_MILLIS);
     }
     // Remove the balancer first: that is rejected if it is still running, and nothing must have
@@ -186,12 +188,12 @@ record ClusterSteps(
   }
 
   /** Runs another command for this cluster, and throws its failure instead of printing it. */
-  private void run(String... words) throws InterruptedException {
+  private void run(String... command) throws InterruptedException {
     String[] arguments =
-        Stream.concat(Stream.of(words), Stream.of("--cluster", directory.file().toString()))
+        Stream.concat(Stream.of(command), Stream.of("--cluster", directory.file().toString()))
             .toArray(String[]::new);
     try {
-      new CommandLine.RunLast().execute(commands.apply(terminal, words[0]).parseArgs(arguments));
+      new CommandLine.RunLast().execute(commands.apply(terminal, command[0]).parseArgs(arguments));
     } catch (CommandLine.ExecutionException e) {
       if (e.getCause() instanceof InterruptedException interrupted) {
         throw interrupted;

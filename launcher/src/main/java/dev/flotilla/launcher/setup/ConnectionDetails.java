@@ -1,7 +1,7 @@
 package dev.flotilla.launcher.setup;
 
 import dev.flotilla.server.config.ClusterConfig;
-import dev.flotilla.server.config.FileBalancers;
+import dev.flotilla.server.config.ConfiguredBalancers;
 import dev.flotilla.server.config.Overrides;
 import java.nio.file.Path;
 import java.util.List;
@@ -27,7 +27,7 @@ record ConnectionDetails(
   static ConnectionDetails of(ClusterConfig config, Path tls, @Nullable String token) {
     return new ConnectionDetails(
         addresses(config, "redis-sentinel", ""),
-        FileBalancers.select(
+        ConfiguredBalancers.select(
                 _ -> config, config.balancers().getFirst().name(), Overrides.none(), _ -> false)
             .config()
             .balancer()
@@ -35,7 +35,7 @@ record ConnectionDetails(
         addresses(config, "redis", "rediss://"),
         addresses(config, "http", "https://"),
         addresses(config, "etcd", "https://"),
-        FirstUsers.APP,
+        InitialUsers.APP,
         token,
         tls.resolve("ca.crt").toString());
   }

@@ -1,6 +1,6 @@
 package dev.flotilla.launcher.setup;
 
-import dev.flotilla.launcher.connect.NewCluster;
+import dev.flotilla.launcher.connect.BootstrapChecks;
 import dev.flotilla.tls.Pem;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -28,13 +28,13 @@ import java.util.stream.Stream;
  * the installed one.
  */
 record InstallChecks(ServiceHost host, MachineBundle bundle) {
-  private static final String IDENTITY = "IDENTITY";
+  private static final String IDENTITY_FILE = "IDENTITY";
 
   void requireOwnAddress() throws IOException {
     if (host.hasAddress(bundle.machine().address())) {
       return;
     }
-    throw NewCluster.refused(
+    throw BootstrapChecks.preconditionFailed(
         "this bundle is for %s, which is not an address of this machine."
             .formatted(bundle.machine().address()),
         "Install the bundle that is named after this machine's address. If a router translates that address, see --behind-nat.");
@@ -48,14 +48,14 @@ record InstallChecks(ServiceHost host, MachineBundle bundle) {
     List<String> expected =
         List.of("cluster " + bundle.config().clusterId(), "node " + bundle.machine().node().id());
     try (DirectoryStream<Path> nodes =
-        Files.newDirectoryStream(data, node -> Files.exists(node.resolve(IDENTITY)))) {
+        Files.newDirectoryStream(data, node -> Files.exists(node.resolve(IDENTITY_FILE)))) {
       for (Path node : nodes) {
         List<String> found =
-            Files.readAllLines(node.resolve(IDENTITY), StandardCharsets.ISO_8859_1).stream()
+            Files.readAllLines(node.resolve(IDENTITY_FILE), StandardCharsets.ISO_8859_1).stream()
                 .filter(line -> line.matches("(cluster|node) .*"))
                 .toList();
         if (!found.equals(expected)) {
-          throw NewCluster.refused(
+          throw BootstrapChecks.preconditionFailed(
               "%s has the data of %s, but this bundle is for %s."
                   .formatted(node, String.join(", ", found), String.join(", ", expected)),
               "If that node is no longer needed, disable and stop its services, and move its directory out of "
@@ -71,11 +71,11 @@ record InstallChecks(ServiceHost host, MachineBundle bundle) {
    * certificate revocation. Two clusters may have the same name, so only the CA distinguishes them.
    */
   void requireSameAuthority() throws IOException {
-    Path authorities = installed(MachineBundle.AUTHORITIES);
+    Path authorities = installedPath(MachineBundle.CA_FILE);
     if (Stream.of(
             authorities,
-            installed(MachineBundle.CLUSTER_FILE),
-            host.path(bundle.machine().node().directory()).resolve(IDENTITY))
+            installedPath(MachineBundle.CLUSTER_FILE),
+            host.path(bundle.machine().node().directory()).resolve(IDENTITY_FILE))
         .noneMatch(Files::exists)) {
       return;
     }
@@ -84,16 +84,16 @@ record InstallChecks(ServiceHost host, MachineBundle bundle) {
       if (!Files.exists(authorities)
           || Collections.disjoint(
               Pem.certificates(authorities),
-              factory.generateCertificates(bundled(MachineBundle.AUTHORITIES)))) {
-        throw NewCluster.refused(
+              factory.generateCertificates(openBundledFile(MachineBundle.CA_FILE)))) {
+        throw BootstrapChecks.preconditionFailed(
             "this machine has the settings or data of a cluster that does not use this bundle's certificate authority.",
             "Use a bundle from that cluster's directory. If that directory is lost, see --new-authority.");
       }
-      Path revoked = installed(MachineBundle.REVOKED);
+      Path revoked = installedPath(MachineBundle.CRL_FILE);
       if (Files.exists(revoked)
-          && !serials(factory.generateCRLs(bundled(MachineBundle.REVOKED)))
-              .containsAll(serials(Pem.revocationLists(revoked)))) {
-        throw NewCluster.refused(
+          && !revokedSerials(factory.generateCRLs(openBundledFile(MachineBundle.CRL_FILE)))
+              .containsAll(revokedSerials(Pem.revocationLists(revoked)))) {
+        throw BootstrapChecks.preconditionFailed(
             "this bundle is outdated, and would make revoked certificates valid again.",
             "Write a current one with: flotilla setup create");
       }
@@ -102,7 +102,7 @@ record InstallChecks(ServiceHost host, MachineBundle bundle) {
     }
   }
 
-  private static Set<BigInteger> serials(Collection<? extends CRL> lists) {
+  private static Set<BigInteger> revokedSerials(Collection<? extends CRL> lists) {
     return lists.stream()
         .flatMap(list -> Stream.ofNullable(((X509CRL) list).getRevokedCertificates()))
         .flatMap(Set::stream)
@@ -110,11 +110,11 @@ record InstallChecks(ServiceHost host, MachineBundle bundle) {
         .collect(Collectors.toSet());
   }
 
-  private Path installed(String name) {
+  private Path installedPath(String name) {
     return host.path(MachineBundle.DIRECTORY).resolve(name);
   }
 
-  private InputStream bundled(String name) {
+  private InputStream openBundledFile(String name) {
     return new ByteArrayInputStream(bundle.text(name).getBytes(StandardCharsets.UTF_8));
   }
 }

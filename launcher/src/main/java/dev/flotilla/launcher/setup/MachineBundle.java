@@ -1,7 +1,7 @@
 package dev.flotilla.launcher.setup;
 
 import dev.flotilla.launcher.certs.CertificateNames;
-import dev.flotilla.launcher.connect.NewCluster;
+import dev.flotilla.launcher.connect.BootstrapChecks;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ClusterYaml;
@@ -33,8 +33,8 @@ import java.util.zip.ZipOutputStream;
 record MachineBundle(ClusterConfig config, ClusterMachine machine, Map<String, String> files) {
   static final Path DIRECTORY = Path.of("/etc/flotilla");
   static final String CLUSTER_FILE = "cluster.yaml";
-  static final String AUTHORITIES = "tls/ca.crt";
-  static final String REVOKED = "tls/ca.crl";
+  static final String CA_FILE = "tls/ca.crt";
+  static final String CRL_FILE = "tls/ca.crl";
 
   private static final int MAX_FILES = 7;
   private static final int MAX_FILE_BYTES = 1 << 20;
@@ -43,7 +43,8 @@ record MachineBundle(ClusterConfig config, ClusterMachine machine, Map<String, S
   static MachineBundle of(Path clusterFile, ClusterConfig config, ClusterMachine machine)
       throws IOException {
     Map<String, String> files = new LinkedHashMap<>();
-    for (String name : names(config, machine, Files.exists(clusterFile.resolveSibling(REVOKED)))) {
+    for (String name :
+        fileNames(config, machine, Files.exists(clusterFile.resolveSibling(CRL_FILE)))) {
       files.put(
           name,
           TextFile.read(
@@ -57,11 +58,11 @@ record MachineBundle(ClusterConfig config, ClusterMachine machine, Map<String, S
    * repeated run recognizes an interrupted installation. The cluster file comes last, because no
    * service starts without it.
    */
-  private static List<String> names(
-      ClusterConfig config, ClusterMachine machine, boolean hasRevoked) {
-    List<String> names = new ArrayList<>(List.of(AUTHORITIES));
-    if (hasRevoked) {
-      names.add(REVOKED);
+  private static List<String> fileNames(
+      ClusterConfig config, ClusterMachine machine, boolean hasCrl) {
+    List<String> names = new ArrayList<>(List.of(CA_FILE));
+    if (hasCrl) {
+      names.add(CRL_FILE);
     }
     for (CertificateNames holder : machine.certificates(config)) {
       names.add("tls/" + holder.file() + ".key");
@@ -102,27 +103,28 @@ record MachineBundle(ClusterConfig config, ClusterMachine machine, Map<String, S
         if (zip.read() >= 0
             || files.put(entry.getName(), text) != null
             || files.size() > MAX_FILES) {
-          throw damaged();
+          throw invalidBundle();
         }
       }
     } catch (ZipException | EOFException | IllegalArgumentException e) {
-      throw damaged();
+      throw invalidBundle();
     }
     String text = files.get(CLUSTER_FILE);
     if (text == null) {
-      throw damaged();
+      throw invalidBundle();
     }
     ClusterConfig config = ClusterYaml.parse(CLUSTER_FILE, text, DIRECTORY, Overrides.none());
     return ClusterMachine.all(config).stream()
         .filter(machine ->
-            names(config, machine, files.containsKey(REVOKED)).equals(List.copyOf(files.keySet())))
+            fileNames(config, machine, files.containsKey(CRL_FILE))
+                .equals(List.copyOf(files.keySet())))
         .map(machine -> new MachineBundle(config, machine, files))
         .findFirst()
-        .orElseThrow(MachineBundle::damaged);
+        .orElseThrow(MachineBundle::invalidBundle);
   }
 
-  private static CommandFailure damaged() {
-    return NewCluster.refused(
+  private static CommandFailure invalidBundle() {
+    return BootstrapChecks.preconditionFailed(
         "this is not a bundle, or it is damaged.",
         "Copy it again from the directory bundles, which flotilla setup create writes.");
   }

@@ -32,16 +32,16 @@ final class PrivateFile {
    */
   static void write(Path file, byte[] content, String permissions, @Nullable UserPrincipal owner)
       throws IOException {
-    Path next = file.resolveSibling(file.getFileName() + ".next");
-    Files.deleteIfExists(next);
+    Path temporary = file.resolveSibling(file.getFileName() + ".next");
+    Files.deleteIfExists(temporary);
     Files.createFile(
-        next, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(SECRET)));
-    Files.write(next, content, StandardOpenOption.WRITE, StandardOpenOption.SYNC);
-    Files.setPosixFilePermissions(next, PosixFilePermissions.fromString(permissions));
+        temporary, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(SECRET)));
+    Files.write(temporary, content, StandardOpenOption.WRITE, StandardOpenOption.SYNC);
+    Files.setPosixFilePermissions(temporary, PosixFilePermissions.fromString(permissions));
     if (owner != null) {
-      Files.setOwner(next, owner);
+      Files.setOwner(temporary, owner);
     }
-    Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
+    Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
     try (FileChannel directory = FileChannel.open(file.resolveSibling("."))) {
       directory.force(true);
     }

@@ -4,7 +4,7 @@ import dev.flotilla.balancer.access.AccessRules;
 import dev.flotilla.launcher.cluster.Poller;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
-import dev.flotilla.launcher.options.FlagValues;
+import dev.flotilla.launcher.options.OptionConverters;
 import dev.flotilla.launcher.options.OutputOption;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.server.json.Json;
@@ -51,7 +51,7 @@ import picocli.CommandLine.Spec;
       "  flotilla setup finish                                on your own machine"
     })
 public final class SetupCommand implements Runnable {
-  private static final String ADDRESS = "The machine's IP address or host name.";
+  private static final String ADDRESS_HELP = "The machine's IP address or host name.";
 
   @Spec private CommandSpec spec = CommandSpec.create();
 
@@ -136,7 +136,8 @@ public final class SetupCommand implements Runnable {
     try (InputStream in = file.equals("-") ? System.in : Files.newInputStream(Path.of(file))) {
       bundle = MachineBundle.read(in);
     } catch (IOException e) {
-      throw CommandFailure.failed("Cannot read " + file + ": " + TextFile.why(e) + ".", "", e);
+      throw CommandFailure.failed(
+          "Cannot read " + file + ": " + TextFile.describeFailure(e) + ".", "", e);
     }
     List<String> outdated =
         new BundleInstaller(new SystemdHost(), bundle).install(behindNat, newAuthority);
@@ -174,16 +175,17 @@ public final class SetupCommand implements Runnable {
               names = "--timeout",
               paramLabel = "DURATION",
               defaultValue = "1m",
-              converter = FlagValues.Wait.class,
+              converter = OptionConverters.Timeout.class,
               description =
                   "How long to wait for nodes, and then for balancers. Default: ${DEFAULT-VALUE}.")
           Duration timeout)
       throws IOException, InterruptedException {
     SetupDirectory directory = options.directory();
-    FirstUsers users = new FirstUsers(directory.tls(), new SecureRandom());
-    Map<String, String> tokens = cluster(options).initialise(users, timeout);
+    InitialUsers users = new InitialUsers(directory.tlsDirectory(), new SecureRandom());
+    Map<String, String> tokens = clusterSteps(options).initialise(users, timeout);
     ConnectionDetails details =
-        ConnectionDetails.of(directory.config(), directory.tls(), tokens.get(FirstUsers.APP));
+        ConnectionDetails.of(
+            directory.config(), directory.tlsDirectory(), tokens.get(InitialUsers.APP));
     options.output.print(
         terminal,
         details,
@@ -192,9 +194,9 @@ public final class SetupCommand implements Runnable {
         details.text(),
         "To log in to the dashboard, use the token in " + users.tokenFile(AccessRules.ROOT) + ".",
         "For further commands: export FLOTILLA_CLUSTER=" + directory.file());
-    for (String user : FirstUsers.NAMES) {
+    for (String user : InitialUsers.NAMES) {
       if (!tokens.containsKey(user)) {
-        terminal.problem(
+        terminal.printErr(
             "warning: the token in %s is no longer valid. For a new one, delete that file and repeat the command."
                 .formatted(users.tokenFile(user)));
       }
@@ -205,7 +207,7 @@ public final class SetupCommand implements Runnable {
   @Command(name = "add", description = "Adds a machine to the cluster file, and writes its bundle.")
   int add(
       @Mixin SetupOptions options,
-      @Parameters(paramLabel = "ADDRESS", description = ADDRESS) String address)
+      @Parameters(paramLabel = "ADDRESS", description = ADDRESS_HELP) String address)
       throws IOException {
     SetupDirectory directory = options.directory();
     ClusterMachine machine = directory.add(MachineAddress.parse(address));
@@ -226,7 +228,7 @@ public final class SetupCommand implements Runnable {
       })
   int remove(
       @Mixin SetupOptions options,
-      @Parameters(paramLabel = "ADDRESS", description = ADDRESS) String given)
+      @Parameters(paramLabel = "ADDRESS", description = ADDRESS_HELP) String given)
       throws IOException, InterruptedException {
     SetupDirectory directory = options.directory();
     MachineAddress address = MachineAddress.parse(given);
@@ -237,7 +239,7 @@ public final class SetupCommand implements Runnable {
     }
     Optional<ClusterMachine> machine = directory.machine(address);
     if (machine.isPresent()) {
-      cluster(options).remove(machine.get());
+      clusterSteps(options).remove(machine.get());
       directory.remove(machine.get());
     }
     return printBundles(
@@ -248,16 +250,16 @@ public final class SetupCommand implements Runnable {
         "Also take its address out of your applications' settings.");
   }
 
-  private ClusterSteps cluster(SetupOptions options) {
+  private ClusterSteps clusterSteps(SetupOptions options) {
     return new ClusterSteps(
         options.directory(),
-        options.output.json() ? terminal.withoutText() : terminal,
+        options.output.json() ? terminal.stderrOnly() : terminal,
         commands,
         Poller.SYSTEM);
   }
 
   private int printBundles(
-      SetupOptions options, List<ClusterMachine> machines, String done, String next) {
+      SetupOptions options, List<ClusterMachine> machines, String summary, String nextStep) {
     List<Object> documents = new ArrayList<>();
     StringJoiner installs = new StringJoiner(System.lineSeparator()).add("To install:");
     for (ClusterMachine machine : machines) {
@@ -269,7 +271,7 @@ public final class SetupCommand implements Runnable {
           "  ssh root@%s flotilla setup install - < \"%s\"".formatted(machine.address(), bundle));
     }
     options.output.print(
-        terminal, Json.object("machines", documents), done, installs.toString(), next);
+        terminal, Json.object("machines", documents), summary, installs.toString(), nextStep);
     return ExitCode.DONE;
   }
 

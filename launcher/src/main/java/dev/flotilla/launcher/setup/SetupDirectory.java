@@ -1,8 +1,8 @@
 package dev.flotilla.launcher.setup;
 
-import dev.flotilla.launcher.certs.CertificateFolder;
+import dev.flotilla.launcher.certs.CertificateDirectory;
 import dev.flotilla.launcher.certs.CertificateNames;
-import dev.flotilla.launcher.connect.NewCluster;
+import dev.flotilla.launcher.connect.BootstrapChecks;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ClusterDocument;
@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The directory on the operator's machine in which {@code flotilla setup} keeps its state: the
- * cluster file and the subdirectories {@code tls} and {@code bundles}. A bundle is a ZIP file with
- * the cluster file and one machine's certificates.
+ * cluster file and the subdirectories {@code tlsDirectory} and {@code bundles}. A bundle is a ZIP
+ * file with the cluster file and one machine's certificates.
  */
 final class SetupDirectory {
   private static final String DEFAULT_NAME = "production";
@@ -33,12 +33,12 @@ final class SetupDirectory {
   private static final Duration CERTIFICATE_LIFETIME = Duration.ofDays(365);
 
   private final Path file;
-  private final CertificateFolder certificates;
+  private final CertificateDirectory certificates;
   private final Clock clock;
 
   SetupDirectory(Path clusterFile, Clock clock) {
     this.file = clusterFile.toAbsolutePath().normalize();
-    this.certificates = new CertificateFolder(file.resolveSibling(ClusterConfig.Tls.DIRECTORY));
+    this.certificates = new CertificateDirectory(file.resolveSibling(ClusterConfig.Tls.DIRECTORY));
     this.clock = clock;
   }
 
@@ -46,7 +46,7 @@ final class SetupDirectory {
     return file;
   }
 
-  Path tls() {
+  Path tlsDirectory() {
     return certificates.path();
   }
 
@@ -68,9 +68,9 @@ final class SetupDirectory {
           "There is no " + file + ".",
           "Name your cluster file with --cluster. For a new cluster, run: flotilla setup create ADDRESS ADDRESS ADDRESS");
     }
-    if (certificates.hasAuthority() && !Files.exists(tls().resolve("ca.key"))) {
-      throw NewCluster.refused(
-          tls() + " has no ca.key.",
+    if (certificates.hasAuthority() && !Files.exists(tlsDirectory().resolve("ca.key"))) {
+      throw BootstrapChecks.preconditionFailed(
+          tlsDirectory() + " has no ca.key.",
           "Run this command in the directory that flotilla setup create wrote.");
     }
     return parse(TextFile.read(file));
@@ -80,8 +80,10 @@ final class SetupDirectory {
     ClusterConfig config =
         ClusterYaml.parse(file.toString(), text, file.resolveSibling(""), Overrides.none());
     ClusterConfig.Tls tls = config.security().tls();
-    if (tls == null || !tls.directory().equals(tls()) || ClusterMachine.all(config).isEmpty()) {
-      throw NewCluster.refused(
+    if (tls == null
+        || !tls.directory().equals(tlsDirectory())
+        || ClusterMachine.all(config).isEmpty()) {
+      throw BootstrapChecks.preconditionFailed(
           file + " is not a cluster file of flotilla setup.",
           "Such a file has the line \"tls: tls\", and a balancer b1 for the node n1, and so on.");
     }
@@ -103,16 +105,17 @@ final class SetupDirectory {
       throw CommandFailure.usage("An address is given twice.", "Each machine needs its own.");
     }
     if (Files.exists(file) || addresses.isEmpty()) {
-      requireSame(name, addresses);
+      requireMatchesFile(name, addresses);
     } else if (certificates.hasAuthority()) {
-      throw NewCluster.refused(
-          tls() + " has the certificates of an earlier cluster file.",
+      throw BootstrapChecks.preconditionFailed(
+          tlsDirectory() + " has the certificates of an earlier cluster file.",
           "Copy that file back from /etc/flotilla of a machine, or use an empty directory.");
-    } else if (addresses.size() < ClusterFileText.VOTERS || addresses.size() > MAX_MACHINES) {
+    } else if (addresses.size() < ClusterFileText.VOTERS_PER_GROUP
+        || addresses.size() > MAX_MACHINES) {
       throw CommandFailure.usage(
           "Expected 3 to %s addresses, found %s.".formatted(MAX_MACHINES, addresses.size()),
           "Writes need a majority, so two machines would stop when either fails. For one machine, run: flotilla up --single --expose --secure");
-    } else if (name != null && !ClusterDocument.isName(name)) {
+    } else if (name != null && !ClusterDocument.isValidName(name)) {
       throw CommandFailure.usage(
           "--name: expected letters, digits, dots and dashes, found " + name + ".", "");
     } else {
@@ -120,14 +123,14 @@ final class SetupDirectory {
     }
   }
 
-  private void requireSame(@Nullable String name, List<MachineAddress> addresses)
+  private void requireMatchesFile(@Nullable String name, List<MachineAddress> addresses)
       throws IOException {
     ClusterConfig config = config();
     List<MachineAddress> known =
         ClusterMachine.all(config).stream().map(ClusterMachine::address).toList();
     if ((name != null && !name.equals(config.clusterId()))
         || (!addresses.isEmpty() && !Set.copyOf(known).equals(Set.copyOf(addresses)))) {
-      throw NewCluster.refused(
+      throw BootstrapChecks.preconditionFailed(
           "%s already describes the cluster %s on %s.".formatted(file, config.clusterId(), known),
           "To change its machines, use flotilla setup add and remove. To correct an address, edit that file and repeat this command. Another cluster needs another directory.");
     }
@@ -153,12 +156,13 @@ final class SetupDirectory {
   ClusterMachine add(MachineAddress address) throws IOException {
     if (machine(address).isEmpty()) {
       ClusterConfig config = config();
-      ClusterMachine model = ClusterMachine.all(config).getLast();
-      Optional<ClusterConfig.Node> earlier = node(address);
-      int number = earlier.map(ClusterConfig.Node::id).orElse(config.nodes().getLast().id() + 1);
+      ClusterMachine template = ClusterMachine.all(config).getLast();
+      Optional<ClusterConfig.Node> previousNode = node(address);
+      int number =
+          previousNode.map(ClusterConfig.Node::id).orElse(config.nodes().getLast().id() + 1);
       String text = TextFile.read(file);
-      if (earlier.isEmpty()) {
-        text = ClusterFileText.add(text, "nodes", "n" + number, address, model.nodeEndpoints());
+      if (previousNode.isEmpty()) {
+        text = ClusterFileText.add(text, "nodes", "n" + number, address, template.nodeEndpoints());
       }
       save(
           ClusterFileText.add(
@@ -166,7 +170,7 @@ final class SetupDirectory {
               "balancers",
               ClusterMachine.balancerName(number),
               address,
-              model.balancer().ports()));
+              template.balancer().ports()));
     }
     return machine(address).orElseThrow();
   }
@@ -176,11 +180,11 @@ final class SetupDirectory {
     String text =
         ClusterFileText.remove(TextFile.read(file), "balancers", machine.balancer().name());
     for (CertificateNames holder : machine.certificates(config())) {
-      if (certificates.issued().containsKey(holder.file())) {
+      if (certificates.issuedCertificates().containsKey(holder.file())) {
         certificates.revoke(holder.file(), clock.instant());
         // Delete the files, or flotilla cert renew would issue a valid certificate again.
-        Files.deleteIfExists(tls().resolve(holder.file() + ".key"));
-        Files.delete(tls().resolve(holder.file() + ".crt"));
+        Files.deleteIfExists(tlsDirectory().resolve(holder.file() + ".key"));
+        Files.delete(tlsDirectory().resolve(holder.file() + ".crt"));
       }
     }
     Files.deleteIfExists(bundle(machine));

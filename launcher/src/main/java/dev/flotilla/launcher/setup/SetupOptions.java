@@ -15,12 +15,13 @@ final class SetupOptions {
       paramLabel = "FILE",
       defaultValue = "${env:FLOTILLA_CLUSTER}",
       description = "The cluster file. Default: FLOTILLA_CLUSTER if set, else ./cluster.yaml.")
-  private @Nullable String given;
+  private @Nullable String clusterFile;
 
   @Mixin OutputOption output = new OutputOption();
 
   SetupDirectory directory() {
-    String file = given == null || given.isEmpty() ? MachineBundle.CLUSTER_FILE : given;
+    String file =
+        clusterFile == null || clusterFile.isEmpty() ? MachineBundle.CLUSTER_FILE : clusterFile;
     if (!file.matches(".*\\.ya?ml")) {
       throw CommandFailure.usage(
           "Expected a cluster file such as shop/cluster.yaml, found " + file + ".",

@@ -2,7 +2,7 @@ package dev.flotilla.launcher.setup;
 
 import dev.flotilla.launcher.cluster.Poller;
 import dev.flotilla.launcher.cluster.Preflight;
-import dev.flotilla.launcher.connect.NewCluster;
+import dev.flotilla.launcher.connect.BootstrapChecks;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.HostPort;
@@ -29,7 +29,7 @@ final class SystemdHost implements ServiceHost {
   private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
   private static final int MAX_CHECKS = 120;
   private static final int POLL_MILLIS = 200;
-  private static final String INSTALL =
+  private static final String INSTALL_ADVICE =
       "Install the Debian package, or the archive as docs/operate/systemd.md says.";
 
   @Override
@@ -41,15 +41,17 @@ final class SystemdHost implements ServiceHost {
   public UserPrincipal serviceUser() throws IOException {
     Path tls = MachineBundle.DIRECTORY.resolve(ClusterConfig.Tls.DIRECTORY);
     if (!Files.isDirectory(tls)) {
-      throw NewCluster.refused("this machine has no " + tls + ".", INSTALL);
+      throw BootstrapChecks.preconditionFailed("this machine has no " + tls + ".", INSTALL_ADVICE);
     }
     if (!Files.isWritable(tls)) {
-      throw NewCluster.refused("only root can install a bundle.", "Repeat the command with sudo.");
+      throw BootstrapChecks.preconditionFailed(
+          "only root can install a bundle.", "Repeat the command with sudo.");
     }
     try {
       return tls.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByName("flotilla");
     } catch (UserPrincipalNotFoundException e) {
-      throw NewCluster.refused("this machine has no user flotilla.", INSTALL);
+      throw BootstrapChecks.preconditionFailed(
+          "this machine has no user flotilla.", INSTALL_ADVICE);
     }
   }
 
@@ -63,7 +65,7 @@ final class SystemdHost implements ServiceHost {
       }
       return false;
     } catch (UnknownHostException e) {
-      throw NewCluster.refused(
+      throw BootstrapChecks.preconditionFailed(
           "this machine cannot resolve " + address + ".",
           "Every machine must find all names in DNS or /etc/hosts.");
     }
@@ -78,19 +80,19 @@ final class SystemdHost implements ServiceHost {
 
   @Override
   public boolean isActive(String unit) throws InterruptedException {
-    return succeeds("is-active", unit);
+    return runSystemctl("is-active", unit);
   }
 
   @Override
   public void systemctl(String... arguments) throws InterruptedException {
-    if (!succeeds(arguments)) {
+    if (!runSystemctl(arguments)) {
       throw CommandFailure.failed(
           "The files are installed, but systemctl " + String.join(" ", arguments) + " failed.",
           "Fix the cause, and repeat the command.");
     }
   }
 
-  private static boolean succeeds(String... arguments) throws InterruptedException {
+  private static boolean runSystemctl(String... arguments) throws InterruptedException {
     ProcessBuilder builder =
         new ProcessBuilder("systemctl")
             .redirectOutput(ProcessBuilder.Redirect.DISCARD)
@@ -115,7 +117,7 @@ final class SystemdHost implements ServiceHost {
   @Override
   public void awaitListening(String unit, HostPort address) throws InterruptedException {
     for (int check = 0; check < MAX_CHECKS && isActive(unit); check++) {
-      if (Poller.SYSTEM.until(() -> accepts(address), CHECK_INTERVAL, POLL_MILLIS)) {
+      if (Poller.SYSTEM.until(() -> isListening(address), CHECK_INTERVAL, POLL_MILLIS)) {
         return;
       }
     }
@@ -124,7 +126,7 @@ final class SystemdHost implements ServiceHost {
         "See why with: journalctl -u " + unit);
   }
 
-  private static boolean accepts(HostPort address) {
+  private static boolean isListening(HostPort address) {
     try (Socket socket = new Socket()) {
       socket.connect(
           new InetSocketAddress(

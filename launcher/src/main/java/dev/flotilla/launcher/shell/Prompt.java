@@ -53,10 +53,11 @@ final class Prompt {
             .variable(LineReader.HISTORY_FILE_SIZE, HISTORY_LINES)
             .build();
     try {
-      createPrivate(history);
+      createHistoryDirectory(history);
       reader.setVariable(LineReader.HISTORY_FILE, history);
     } catch (IOException e) {
-      terminal.problem("warning: no history is kept in " + history + ": " + TextFile.why(e));
+      terminal.printErr(
+          "warning: no history is kept in " + history + ": " + TextFile.describeFailure(e));
     }
   }
 
@@ -88,18 +89,18 @@ final class Prompt {
    * Creates the history's directory with owner-only permissions, because the history contains keys
    * and values. Restricting the file would not be enough, because JLine replaces it.
    */
-  private static void createPrivate(Path history) throws IOException {
-    Path folder = Files.createDirectories(history.resolveSibling(""));
-    Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwx------"));
+  private static void createHistoryDirectory(Path history) throws IOException {
+    Path directory = Files.createDirectories(history.resolveSibling(""));
+    Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwx------"));
   }
 
   /** Reads and runs commands until {@code exit} or Ctrl-D. */
   void run() throws InterruptedException {
     while (!session.hasEnded()) {
       try {
-        runUntilCtrlC(reader.readLine(prompt()));
+        runInterruptibly(reader.readLine(prompt()));
       } catch (UserInterruptException _) {
-        var _ = session.takeBegun(); // Ctrl-C at the prompt only discards the current command.
+        var _ = session.takePending(); // Ctrl-C at the prompt only discards the current command.
       } catch (EndOfFileException _) {
         break;
       }
@@ -118,8 +119,8 @@ final class Prompt {
    * Runs the input on a virtual thread that Ctrl-C interrupts. Interrupting a virtual thread also
    * aborts a blocking socket read.
    */
-  private void runUntilCtrlC(String text) throws InterruptedException {
-    Thread command = Thread.ofVirtual().name("shell-command").unstarted(() -> runPasted(text));
+  private void runInterruptibly(String text) throws InterruptedException {
+    Thread command = Thread.ofVirtual().name("shell-command").unstarted(() -> runLines(text));
     AtomicBoolean interrupted = new AtomicBoolean();
     console.handle(
         Signal.INT,
@@ -137,7 +138,7 @@ final class Prompt {
    * Runs each line of the input, which may have several lines if it was pasted, and stops at the
    * first failure.
    */
-  private void runPasted(String text) {
+  private void runLines(String text) {
     for (String line : text.isEmpty() ? List.of("") : text.lines().toList()) {
       if (session.run(line) != ExitCode.DONE || session.hasEnded() || Thread.interrupted()) {
         return;

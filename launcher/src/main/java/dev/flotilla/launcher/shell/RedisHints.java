@@ -1,7 +1,7 @@
 package dev.flotilla.launcher.shell;
 
-import dev.flotilla.launcher.habits.RedisSetOptions;
-import dev.flotilla.launcher.habits.RedisWords;
+import dev.flotilla.launcher.hints.RedisCommandNames;
+import dev.flotilla.launcher.hints.RedisSetOptions;
 import java.util.List;
 import java.util.Optional;
 
@@ -16,10 +16,10 @@ final class RedisHints {
    * @param name the command name in lower case
    */
   static Optional<String> forCommand(String name) {
-    if (!RedisWords.isCommand(name)) {
+    if (!RedisCommandNames.isCommand(name)) {
       return Optional.empty();
     }
-    String ours =
+    String equivalent =
         switch (name) {
           case "multi", "exec", "discard" -> "begin, commit and abort";
           case "keys" -> "scan";
@@ -31,17 +31,17 @@ final class RedisHints {
         };
     return Optional.of(
         "It is a command of Redis; "
-            + (ours.isEmpty() ? RedisWords.USE_THE_PORT : "here, use " + ours)
+            + (equivalent.isEmpty() ? RedisCommandNames.REDIS_PORT_HINT : "here, use " + equivalent)
             + ".");
   }
 
   /**
    * Returns a hint that translates the options of a Redis SET, or empty if they have no equivalent.
    *
-   * @param surplus the unexpected arguments after the value
+   * @param extraArguments the unexpected arguments after the value
    */
-  static Optional<String> forSet(List<String> surplus) {
-    return RedisSetOptions.parse(surplus)
+  static Optional<String> forSet(List<String> extraArguments) {
+    return RedisSetOptions.parse(extraArguments)
         .filter(options -> !options.ifPresent())
         .map(options ->
             "In their place, write:"

@@ -55,13 +55,13 @@ import picocli.CommandLine.Spec;
       "  flotilla shell --keep-going < commands.txt"
     })
 public final class ShellCommand implements Callable<Integer> {
-  private static final Set<String> OTHER_NAMES_OF_CLUSTER = Set.of("--balancer", "--config");
+  private static final Set<String> CLUSTER_ALIASES = Set.of("--balancer", "--config");
 
   /**
    * Builds the picocli parsers of the other commands. The factory is injected to avoid a dependency
    * cycle, because the command tree contains the shell.
    */
-  public interface Commands {
+  public interface CommandFactory {
     /** Returns a parser that has only the named command, or all commands if the name is unknown. */
     CommandLine of(Terminal terminal, String name);
   }
@@ -82,9 +82,9 @@ public final class ShellCommand implements Callable<Integer> {
   private boolean keepGoing;
 
   private final Terminal terminal;
-  private final Commands commands;
+  private final CommandFactory commands;
 
-  public ShellCommand(Terminal terminal, Commands commands) {
+  public ShellCommand(Terminal terminal, CommandFactory commands) {
     this.terminal = terminal;
     this.commands = commands;
   }
@@ -95,16 +95,16 @@ public final class ShellCommand implements Callable<Integer> {
   public Integer call() throws IOException, InterruptedException {
     ShellSession session = new ShellSession(commands, terminal, givenOptions());
     Console console = System.console();
-    InputStream lines = System.in;
-    System.setIn(new TakenInput());
+    InputStream stdin = System.in;
+    System.setIn(new UnavailableInput());
     try {
       if (console != null && console.isTerminal()) {
         Prompt.runOnConsole(session, terminal, System.getenv());
         return ExitCode.DONE;
       }
-      return runAll(session, lines);
+      return runAll(session, stdin);
     } finally {
-      System.setIn(lines);
+      System.setIn(stdin);
     }
   }
 
@@ -114,7 +114,7 @@ public final class ShellCommand implements Callable<Integer> {
       String name = option.longestName();
       if (option.type() != boolean.class) {
         given.put(
-            OTHER_NAMES_OF_CLUSTER.contains(name) ? "--cluster" : name,
+            CLUSTER_ALIASES.contains(name) ? "--cluster" : name,
             option.originalStringValues().getLast());
       }
     }
@@ -122,7 +122,7 @@ public final class ShellCommand implements Callable<Integer> {
   }
 
   private int runAll(ShellSession session, InputStream in) {
-    int first = ExitCode.DONE;
+    int firstFailure = ExitCode.DONE;
     try {
       TextLines lines = new TextLines(in, ShellSession.MAX_LINE_BYTES);
       while (!session.hasEnded()) {
@@ -130,28 +130,28 @@ public final class ShellCommand implements Callable<Integer> {
         if (line.isEmpty() && !session.isContinued()) {
           break;
         }
-        int code = line.isPresent() ? session.run(line.get()) : session.runBegun();
+        int code = line.isPresent() ? session.run(line.get()) : session.runPending();
         if (code != ExitCode.DONE) {
-          terminal.problem("Line %d ended with exit code %d.".formatted(lines.number(), code));
+          terminal.printErr("Line %d ended with exit code %d.".formatted(lines.lineNumber(), code));
           if (!keepGoing) {
             return code;
           }
-          first = first == ExitCode.DONE ? code : first;
+          firstFailure = firstFailure == ExitCode.DONE ? code : firstFailure;
         }
       }
     } catch (IOException e) {
       throw CommandFailure.failed(
           "The commands cannot be read: " + e.getMessage() + ".", "Those before it have run.", e);
     }
-    int last = session.finish();
-    return first == ExitCode.DONE ? last : first;
+    int finishCode = session.finish();
+    return firstFailure == ExitCode.DONE ? finishCode : firstFailure;
   }
 
   /**
    * A standard input that always fails, so that a command cannot consume the shell's next lines as
    * its data.
    */
-  private static final class TakenInput extends InputStream {
+  private static final class UnavailableInput extends InputStream {
     @Override
     public int read() throws IOException {
       throw new IOException("the shell reads its commands from there");

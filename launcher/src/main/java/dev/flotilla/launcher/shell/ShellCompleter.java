@@ -22,7 +22,7 @@ import tools.jackson.databind.json.JsonMapper;
  */
 final class ShellCompleter implements Completer {
   private static final int MAX_KEYS = 100;
-  private static final Set<String> TAKE_A_KEY =
+  private static final Set<String> KEY_COMMANDS =
       Set.of("get", "set", "delete", "del", "cas", "incr", "ttl", "expire", "scan", "export");
 
   private final ShellSession session;
@@ -42,29 +42,30 @@ final class ShellCompleter implements Completer {
   /**
    * Returns the completions of the word that is being typed.
    *
-   * @param before the preceding words on the line
+   * @param precedingWords the preceding words on the line
    */
-  List<String> candidates(List<String> before, String partialWord) {
-    List<String> words = before.stream().dropWhile(Set.of("flotilla", "help")::contains).toList();
-    CommandSpec command = session.tree(words.isEmpty() ? "" : words.getFirst());
-    OptionSpec open = null;
+  List<String> candidates(List<String> precedingWords, String partialWord) {
+    List<String> words =
+        precedingWords.stream().dropWhile(Set.of("flotilla", "help")::contains).toList();
+    CommandSpec command = session.commandSpec(words.isEmpty() ? "" : words.getFirst());
+    OptionSpec pendingOption = null;
     int parameters = 0;
     for (String word : words) {
-      if (open != null) {
-        open = null;
+      if (pendingOption != null) {
+        pendingOption = null;
       } else if (command.subcommands().containsKey(word)) {
         command = command.subcommands().get(word).getCommandSpec();
       } else if (word.startsWith("-")) {
         OptionSpec option = command.optionsMap().get(word);
-        open = option != null && option.arity().min() > 0 ? option : null;
+        pendingOption = option != null && option.arity().min() > 0 ? option : null;
       } else {
         parameters++;
       }
     }
     List<String> found = new ArrayList<>();
-    if (open != null) {
-      if (open.completionCandidates() != null) {
-        open.completionCandidates().forEach(found::add);
+    if (pendingOption != null) {
+      if (pendingOption.completionCandidates() != null) {
+        pendingOption.completionCandidates().forEach(found::add);
       }
     } else if (partialWord.startsWith("-")) {
       command.options().stream()
@@ -73,12 +74,12 @@ final class ShellCompleter implements Completer {
           .forEach(found::add);
     } else if (words.isEmpty()) {
       found.addAll(command.subcommands().keySet());
-      found.removeAll(ShellSession.OWN_PROCESS);
+      found.removeAll(ShellSession.STANDALONE_COMMANDS);
       found.addAll(List.of("help", "exit"));
       found.addAll(session.isInTransaction() ? List.of("commit", "abort") : List.of("begin"));
     } else if (parameters == 0) {
       found.addAll(
-          TAKE_A_KEY.contains(words.getFirst())
+          KEY_COMMANDS.contains(words.getFirst())
               ? keys(partialWord)
               : command.subcommands().keySet());
     }

@@ -28,31 +28,31 @@ final class ShellSession {
    * The commands that cannot run in the shell, because they install signal handlers or need
    * different JVM options.
    */
-  static final Set<String> OWN_PROCESS =
+  static final Set<String> STANDALONE_COMMANDS =
       Set.of(
           "up node balancer demo lock elect backup restore undelete recover bench simulate shell"
               .split(" "));
 
   /** The commands that cannot run in the shell with a particular option, mapped to that option. */
-  private static final Map<String, String> OWN_PROCESS_WITH =
+  private static final Map<String, String> STANDALONE_OPTIONS =
       Map.of("logs", "--follow", "import", "--etcd");
 
-  static final Set<String> TRANSACTION_WORDS = Set.of("begin", "commit", "abort");
+  static final Set<String> TRANSACTION_KEYWORDS = Set.of("begin", "commit", "abort");
 
   private static final int MAX_CONTINUED_LINES = 1_000;
 
   /** The maximum size of a command, which is enough for the largest value with its quoting. */
   static final int MAX_LINE_BYTES = 8 << 20;
 
-  private final ShellCommand.Commands commands;
+  private final ShellCommand.CommandFactory commands;
   private final Terminal terminal;
   private final Map<String, String> defaults;
   private volatile boolean ended;
 
   /** The lines read so far of a command that is continued with a backslash. */
-  private final StringBuilder begun = new StringBuilder();
+  private final StringBuilder pending = new StringBuilder();
 
-  private int begunLines;
+  private int pendingLines;
 
   /** The open transaction, or null outside {@code begin} and {@code commit}. */
   private volatile @Nullable ShellTransaction transaction;
@@ -62,7 +62,8 @@ final class ShellSession {
    *
    * @param defaults the default option values for all commands, by option name
    */
-  ShellSession(ShellCommand.Commands commands, Terminal terminal, Map<String, String> defaults) {
+  ShellSession(
+      ShellCommand.CommandFactory commands, Terminal terminal, Map<String, String> defaults) {
     this.commands = commands;
     this.terminal = terminal;
     this.defaults = Map.copyOf(defaults);
@@ -77,7 +78,7 @@ final class ShellSession {
    * Returns the root command's specification with only the named subcommand, or with all
    * subcommands if the name is unknown.
    */
-  CommandSpec tree(String name) {
+  CommandSpec commandSpec(String name) {
     return commands.of(terminal, name).getCommandSpec();
   }
 
@@ -86,7 +87,7 @@ final class ShellSession {
    * line.
    */
   boolean isContinued() {
-    return begunLines > 0;
+    return pendingLines > 0;
   }
 
   boolean isInTransaction() {
@@ -109,10 +110,10 @@ final class ShellSession {
   }
 
   /** Returns and clears the buffered lines of the current command. */
-  String takeBegun() {
-    String lines = begun.toString();
-    begun.setLength(0);
-    begunLines = 0;
+  String takePending() {
+    String lines = pending.toString();
+    pending.setLength(0);
+    pendingLines = 0;
     return lines;
   }
 
@@ -122,30 +123,31 @@ final class ShellSession {
    * @return the exit code
    */
   int run(String line) {
-    begun.append(isContinued() ? "\n" : "").append(line);
-    if (++begunLines > MAX_CONTINUED_LINES || begun.length() > MAX_LINE_BYTES) {
+    pending.append(isContinued() ? "\n" : "").append(line);
+    if (++pendingLines > MAX_CONTINUED_LINES || pending.length() > MAX_LINE_BYTES) {
       ended = true; // The command's remaining lines must not run as separate commands.
-      var _ = takeBegun();
+      var _ = takePending();
       return report(
           terminal, CommandFailure.usage("A command has more than 1,000 lines or 8 MiB.", ""));
     }
-    return ShellWords.isContinued(begun.toString()) ? ExitCode.DONE : runBegun();
+    return ShellTokenizer.isContinued(pending.toString()) ? ExitCode.DONE : runPending();
   }
 
   /**
    * Runs the buffered lines as one command and returns the exit code. Reports an error if the
    * command is incomplete, as can happen at the end of the input.
    */
-  int runBegun() {
+  int runPending() {
     try {
-      String line = takeBegun();
-      ShellTransaction open = transaction;
-      if (open != null && line.stripLeading().startsWith("{")) {
-        open.add(line.replace("\\\n", ""));
+      String line = takePending();
+      ShellTransaction txn = transaction;
+      if (txn != null && line.stripLeading().startsWith("{")) {
+        txn.add(line.replace("\\\n", ""));
         return ExitCode.DONE;
       }
       List<String> words =
-          new ArrayList<>(ShellWords.split(line, text -> terminal.problem("warning: " + text)));
+          new ArrayList<>(
+              ShellTokenizer.split(line, text -> terminal.printErr("warning: " + text)));
       if (!words.isEmpty() && words.getFirst().matches("(\\./)?flotilla")) {
         words.removeFirst(); // The line was probably pasted from the manual or from a message.
       }
@@ -162,22 +164,22 @@ final class ShellSession {
       }
       if (words.getFirst().equals("help")) {
         words.removeFirst();
-        words.replaceAll(word -> TRANSACTION_WORDS.contains(word) ? "txn" : word);
+        words.replaceAll(word -> TRANSACTION_KEYWORDS.contains(word) ? "txn" : word);
         words.add("--help");
         return execute(terminal, words);
       }
-      return open == null ? runAlone(words) : runInTransaction(open, words);
+      return txn == null ? runOutsideTransaction(words) : runInTransaction(txn, words);
     } catch (CommandFailure failure) {
-      ShellTransaction open = transaction;
-      if (open != null) {
-        open.spoil();
+      ShellTransaction txn = transaction;
+      if (txn != null) {
+        txn.setRollbackOnly();
       }
       return report(terminal, failure);
     }
   }
 
-  private int runAlone(List<String> words) {
-    if (!TRANSACTION_WORDS.contains(words.getFirst())) {
+  private int runOutsideTransaction(List<String> words) {
+    if (!TRANSACTION_KEYWORDS.contains(words.getFirst())) {
       return execute(terminal, words);
     }
     if (!words.getFirst().equals("begin")) {
@@ -192,19 +194,19 @@ final class ShellSession {
     return ExitCode.DONE;
   }
 
-  private int runInTransaction(ShellTransaction open, List<String> words) {
+  private int runInTransaction(ShellTransaction txn, List<String> words) {
     String name = words.getFirst();
     if (name.equals("commit")) {
       transaction = null;
-      return commit(open.input(), words.subList(1, words.size()));
+      return commit(txn.input(), words.subList(1, words.size()));
     }
     if (name.equals("abort")) {
       transaction = null;
     } else if (ShellTransaction.COMMANDS.contains(name)) {
       try {
-        open.add(commands.of(terminal, name).parseArgs(words.toArray(String[]::new)).subcommand());
-      } catch (ParameterException wrong) {
-        throw misuse(wrong);
+        txn.add(commands.of(terminal, name).parseArgs(words.toArray(String[]::new)).subcommand());
+      } catch (ParameterException error) {
+        throw usageFailure(error);
       }
     } else {
       throw CommandFailure.usage(
@@ -217,35 +219,35 @@ final class ShellSession {
   private int commit(InputStream operations, List<String> options) {
     List<String> words = new ArrayList<>(List.of("txn", "-"));
     words.addAll(options);
-    InputStream before = System.in;
+    InputStream originalStdin = System.in;
     System.setIn(operations);
     try {
       return execute(terminal, words);
     } finally {
-      System.setIn(before);
+      System.setIn(originalStdin);
     }
   }
 
   /** Runs a command that prints to the given terminal. */
-  int execute(Terminal to, List<String> words) {
-    CommandLine root = commands.of(to, words.getFirst());
+  int execute(Terminal output, List<String> words) {
+    CommandLine root = commands.of(output, words.getFirst());
     root.setSubcommandsCaseInsensitive(true);
     root.setDefaultValueProvider(this::defaultOf);
-    root.setParameterExceptionHandler((wrong, _) -> report(to, misuse(wrong)));
+    root.setParameterExceptionHandler((error, _) -> report(output, usageFailure(error)));
     root.setExecutionStrategy(parsed -> {
-      String refused = needsOwnProcess(parsed);
-      return refused == null
+      String standalone = findStandaloneCommand(parsed);
+      return standalone == null
           ? new CommandLine.RunLast().execute(parsed)
           : report(
-              to,
+              output,
               CommandFailure.usage(
-                  "flotilla " + refused + " needs a process of its own.",
+                  "flotilla " + standalone + " needs a process of its own.",
                   "Run it outside the shell."));
     });
     try {
       return root.execute(words.toArray(String[]::new));
     } finally {
-      to.whenInterrupted("");
+      output.setInterruptNotice("");
       release(root.getCommandSpec());
     }
   }
@@ -261,38 +263,38 @@ final class ShellSession {
     return null;
   }
 
-  private static @Nullable String needsOwnProcess(ParseResult parsed) {
+  private static @Nullable String findStandaloneCommand(ParseResult parsed) {
     if (!parsed.hasSubcommand()
         || parsed.asCommandLineList().stream().anyMatch(CommandLine::isUsageHelpRequested)) {
       return null;
     }
     String name = parsed.subcommand().commandSpec().name();
-    String option = OWN_PROCESS_WITH.get(name);
+    String option = STANDALONE_OPTIONS.get(name);
     if (option != null && parsed.subcommand().hasMatchedOption(option)) {
       return name + " " + option;
     }
-    return OWN_PROCESS.contains(name) ? name : null;
+    return STANDALONE_COMMANDS.contains(name) ? name : null;
   }
 
-  private static CommandFailure misuse(ParameterException wrong) {
-    CommandSpec command = wrong.getCommandLine().getCommandSpec();
-    List<String> surplus =
-        wrong instanceof CommandLine.UnmatchedArgumentException unknown
+  private static CommandFailure usageFailure(ParameterException error) {
+    CommandSpec command = error.getCommandLine().getCommandSpec();
+    List<String> unmatched =
+        error instanceof CommandLine.UnmatchedArgumentException unknown
             ? unknown.getUnmatched()
             : List.of();
-    if (command.parent() == null && !surplus.isEmpty()) {
+    if (command.parent() == null && !unmatched.isEmpty()) {
       return CommandFailure.usage(
-          "There is no command " + surplus.getFirst() + ".",
-          surplus.getFirst().contains("\u00a0")
+          "There is no command " + unmatched.getFirst() + ".",
+          unmatched.getFirst().contains("\u00a0")
               ? "The line has a no-break space; use a plain one."
-              : RedisHints.forCommand(surplus.getFirst()).orElse("See: help"));
+              : RedisHints.forCommand(unmatched.getFirst()).orElse("See: help"));
     }
     Optional<String> hint =
-        command.name().equals("set") && !surplus.isEmpty()
-            ? RedisHints.forSet(surplus)
+        command.name().equals("set") && !unmatched.isEmpty()
+            ? RedisHints.forSet(unmatched)
             : Optional.empty();
     return CommandFailure.usage(
-        String.valueOf(wrong.getMessage()),
+        String.valueOf(error.getMessage()),
         hint.orElse("See: " + command.qualifiedName().replaceFirst("flotilla", "help")));
   }
 
@@ -302,13 +304,13 @@ final class ShellSession {
       tls.release();
     }
     spec.mixins().values().forEach(ShellSession::release);
-    spec.subcommands().values().forEach(below -> release(below.getCommandSpec()));
+    spec.subcommands().values().forEach(subcommand -> release(subcommand.getCommandSpec()));
   }
 
-  private static int report(Terminal to, CommandFailure failure) {
-    to.problem("error: " + failure.text());
+  private static int report(Terminal output, CommandFailure failure) {
+    output.printErr("error: " + failure.text());
     if (!failure.advice().isEmpty()) {
-      to.problem("       " + failure.advice());
+      output.printErr("       " + failure.advice());
     }
     return failure.exitCode();
   }

@@ -29,7 +29,7 @@ final class ShellTransaction {
 
   private final List<String> operations = new ArrayList<>();
   private long chars;
-  private boolean spoiled;
+  private boolean rollbackOnly;
 
   /** Adds an operation in JSON, which is validated only at commit. */
   void add(String json) {
@@ -98,8 +98,8 @@ final class ShellTransaction {
    * Makes the commit fail after a line was rejected, because the other lines must not take effect
    * without it.
    */
-  void spoil() {
-    spoiled = true;
+  void setRollbackOnly() {
+    rollbackOnly = true;
   }
 
   /**
@@ -108,7 +108,7 @@ final class ShellTransaction {
    * @throws CommandFailure if a line was rejected
    */
   InputStream input() {
-    if (spoiled) {
+    if (rollbackOnly) {
       throw CommandFailure.usage(
           "A line of the transaction was refused, so nothing was sent.", "Start again with begin.");
     }

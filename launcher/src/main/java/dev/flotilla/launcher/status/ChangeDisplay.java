@@ -35,39 +35,40 @@ public final class ChangeDisplay {
    * How long polls may keep failing before the command gives up. Covers an election in the metadata
    * group or the restart of a balancer.
    */
-  private static final Duration MAX_SILENCE = Duration.ofMinutes(1);
+  private static final Duration UNAVAILABLE_TIMEOUT = Duration.ofMinutes(1);
 
   /** The maximum time for which a command waits for a change. */
   private static final Duration MAX_WAIT = Duration.ofDays(7);
 
   /** The interval between progress lines when the output is not a terminal. */
-  private static final long LOG_EVERY_NANOS = TimeUnit.SECONDS.toNanos(5);
+  private static final long LOG_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  private static final String GOES_ON = "The change goes on. Repeat the command to follow it.";
+  private static final String CONTINUES_NOTICE =
+      "The change goes on. Repeat the command to follow it.";
 
   private final Terminal terminal;
-  private final Supplier<Overview> cluster;
+  private final Supplier<Overview> overviews;
   private final Poller poller;
   private final LongSupplier nanoTime;
 
-  private @Nullable Overview last;
-  private long answeredNanos;
-  private long loggedNanos;
+  private @Nullable Overview lastOverview;
+  private long lastResponseNanos;
+  private long lastLogNanos;
 
   public ChangeDisplay(Terminal terminal, TopologyApi api) {
     this(terminal, api::overview, Poller.SYSTEM, System::nanoTime);
   }
 
   ChangeDisplay(
-      Terminal terminal, Supplier<Overview> cluster, Poller poller, LongSupplier nanoTime) {
+      Terminal terminal, Supplier<Overview> overviews, Poller poller, LongSupplier nanoTime) {
     this.terminal = terminal;
-    this.cluster = cluster;
+    this.overviews = overviews;
     this.poller = poller;
     this.nanoTime = nanoTime;
   }
 
   /** Returns whether no slot migration is running or pending, and all groups are active. */
-  public static boolean slotsAreSettled(Overview overview) {
+  public static boolean isRebalanced(Overview overview) {
     return overview.progress().slotsLeft() == 0
         && overview.progress().moves().isEmpty()
         && overview.groups().stream().allMatch(group -> group.state().equals("active"));
@@ -77,35 +78,35 @@ public final class ChangeDisplay {
    * Prints the accepted change, and waits for it to complete unless {@code --dry-run} or {@code
    * --no-wait} is set.
    *
-   * @param ended tests whether no work for the change remains
-   * @param holds tests whether the final state is the requested one; if not, another command has
-   *     reversed the change
+   * @param isFinished tests whether no work for the change remains
+   * @param isApplied tests whether the final state is the requested one; if not, another command
+   *     has reversed the change
    * @return the exit code
    */
   public int show(
       ChangeResult change,
       ChangeFlags flags,
       ClientOptions options,
-      Predicate<Overview> ended,
-      Predicate<Overview> holds)
+      Predicate<Overview> isFinished,
+      Predicate<Overview> isApplied)
       throws InterruptedException {
-    Terminal text = options.json() ? terminal.withoutText() : terminal;
+    Terminal textTerminal = options.json() ? terminal.stderrOnly() : terminal;
     if (!flags.dryRun) {
-      terminal.whenInterrupted(
-          GOES_ON + " See also: flotilla status" + options.cluster().argument());
+      terminal.setInterruptNotice(
+          CONTINUES_NOTICE + " See also: flotilla status" + options.cluster().argument());
     }
-    text.line(change.summary() + estimate(change));
+    textTerminal.line(change.summary() + estimate(change));
     ObjectNode document = Json.MAPPER.valueToTree(change);
     if (flags.dryRun || flags.noWait) {
-      String line = flags.dryRun ? "This was a dry run: nothing was changed." : GOES_ON;
+      String line = flags.dryRun ? "This was a dry run: nothing was changed." : CONTINUES_NOTICE;
       options.print(terminal, document.put("done", false), line);
       return ExitCode.DONE;
     }
-    long beganNanos = nanoTime.getAsLong();
-    if (!holds.test(await(text, ended))) {
+    long startNanos = nanoTime.getAsLong();
+    if (!isApplied.test(await(textTerminal, isFinished))) {
       throw CommandFailure.failed("Another command has reversed this change.", "");
     }
-    long seconds = TimeUnit.NANOSECONDS.toSeconds(nanoTime.getAsLong() - beganNanos);
+    long seconds = TimeUnit.NANOSECONDS.toSeconds(nanoTime.getAsLong() - startNanos);
     options.print(
         terminal, document.put("done", true), "Done in " + Amounts.seconds(seconds) + ".");
     return ExitCode.DONE;
@@ -114,35 +115,36 @@ public final class ChangeDisplay {
   /**
    * Shows progress until the change has finished, and returns the final overview of the cluster.
    */
-  public Overview await(Terminal text, Predicate<Overview> ended) throws InterruptedException {
-    answeredNanos = nanoTime.getAsLong();
-    loggedNanos = answeredNanos;
-    if (!poller.until(() -> poll(text, ended), MAX_WAIT, POLL_MILLIS)) {
-      throw CommandFailure.failed("The change has not ended within a week.", GOES_ON);
+  public Overview await(Terminal textTerminal, Predicate<Overview> isFinished)
+      throws InterruptedException {
+    lastResponseNanos = nanoTime.getAsLong();
+    lastLogNanos = lastResponseNanos;
+    if (!poller.until(() -> poll(textTerminal, isFinished), MAX_WAIT, POLL_MILLIS)) {
+      throw CommandFailure.failed("The change has not ended within a week.", CONTINUES_NOTICE);
     }
-    return Objects.requireNonNull(last);
+    return Objects.requireNonNull(lastOverview);
   }
 
-  private boolean poll(Terminal text, Predicate<Overview> ended) {
+  private boolean poll(Terminal textTerminal, Predicate<Overview> isFinished) {
     Overview overview;
     try {
-      overview = cluster.get();
+      overview = overviews.get();
     } catch (CommandFailure e) {
-      if (nanoTime.getAsLong() - answeredNanos >= MAX_SILENCE.toNanos()) {
-        throw new CommandFailure(e.exitCode(), e.text(), GOES_ON, e);
+      if (nanoTime.getAsLong() - lastResponseNanos >= UNAVAILABLE_TIMEOUT.toNanos()) {
+        throw new CommandFailure(e.exitCode(), e.text(), CONTINUES_NOTICE, e);
       }
       return false;
     }
-    last = overview;
-    answeredNanos = nanoTime.getAsLong();
-    if (ended.test(overview)) {
+    lastOverview = overview;
+    lastResponseNanos = nanoTime.getAsLong();
+    if (isFinished.test(overview)) {
       return true;
     }
-    if (text.isInteractive()) {
-      text.progress(line(overview.progress()));
-    } else if (answeredNanos - loggedNanos >= LOG_EVERY_NANOS) {
-      loggedNanos = answeredNanos;
-      text.problem(line(overview.progress()));
+    if (textTerminal.isInteractive()) {
+      textTerminal.progress(line(overview.progress()));
+    } else if (lastResponseNanos - lastLogNanos >= LOG_INTERVAL_NANOS) {
+      lastLogNanos = lastResponseNanos;
+      textTerminal.printErr(line(overview.progress()));
     }
     return false;
   }

@@ -19,7 +19,7 @@ import dev.flotilla.launcher.terminal.Table.Cell;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.proto.admin.v1.BackupStatus;
 import dev.flotilla.server.config.ClusterConfig;
-import dev.flotilla.server.config.FileBalancers;
+import dev.flotilla.server.config.ConfiguredBalancers;
 import dev.flotilla.server.json.Json;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -111,28 +111,28 @@ public final class ClusterTable {
     List<String> lines = new ArrayList<>(List.of(table.text(terminal), ""));
     Overview overview = view.overview();
     if (overview != null) {
-      lines.addAll(changes(view.spareNodes(), overview.progress()));
+      lines.addAll(changeLines(view.spareNodes(), overview.progress()));
       lines.addAll(SiteLines.of(overview.sites()));
     }
     view.backup()
         .ifPresent(backup ->
             lines.addAll(
                 backupLines(
-                    BackupTarget.in(backup),
+                    BackupTarget.listFrom(backup),
                     backup.hasRestorableAgeMillis() ? backup.getRestorableAgeMillis() : null)));
     if (hasPortForStaleReads()) {
       lines.add(staleReadsLine(staleReadsMillis(view)));
     }
     lines.add(BalancerTable.summary(view.balancers()));
-    lines.addAll(lockLines(GroupLocks.in(view)));
+    lines.addAll(lockLines(GroupLocks.listFrom(view)));
     lines.addAll(QuotaTable.summary(view.quotas()));
-    HotSlot.in(view).forEach(hot -> lines.add(terminal.yellow(hot.text())));
+    HotSlot.listFrom(view).forEach(hot -> lines.add(terminal.yellow(hot.text())));
     lines.add(advice(terminal, diagnosis, arguments));
     return String.join(System.lineSeparator(), lines);
   }
 
   private boolean hasPortForStaleReads() {
-    return FileBalancers.all(config).stream().anyMatch(each -> each.redisStale() != null);
+    return ConfiguredBalancers.all(config).stream().anyMatch(each -> each.redisStale() != null);
   }
 
   /**
@@ -205,7 +205,7 @@ public final class ClusterTable {
    * Returns lines about nodes without replicas and about the topology change in progress, if there
    * are any.
    */
-  public static List<String> changes(List<String> spareNodes, Overview.Progress progress) {
+  public static List<String> changeLines(List<String> spareNodes, Overview.Progress progress) {
     List<String> lines = new ArrayList<>();
     if (!spareNodes.isEmpty()) {
       lines.add("Without replicas: " + String.join(", ", spareNodes));
@@ -215,7 +215,7 @@ public final class ClusterTable {
   }
 
   /** Formats a timestamp as the local time of day, to the second. */
-  public static String time(long millis) {
+  public static String formatTime(long millis) {
     return String.format(Locale.ROOT, "%tT", millis);
   }
 
@@ -227,7 +227,7 @@ public final class ClusterTable {
       lines.add(isBad ? terminal.red(finding.text()) : terminal.yellow(finding.text()));
       finding.commands().forEach(command -> lines.add("  " + command + arguments));
       String since =
-          finding.sinceMillis() == 0 ? "" : "since " + time(finding.sinceMillis()) + ", ";
+          finding.sinceMillis() == 0 ? "" : "since " + formatTime(finding.sinceMillis()) + ", ";
       lines.add(
           terminal.dim("  " + since + "docs/operate/runbook.md: " + finding.runbook().heading()));
     }
@@ -262,15 +262,15 @@ public final class ClusterTable {
       document.put("sites", overview.sites());
       document.put("roundTrips", overview.roundTrips());
     }
-    view.backup().ifPresent(backup -> document.put("backupTargets", BackupTarget.in(backup)));
+    view.backup().ifPresent(backup -> document.put("backupTargets", BackupTarget.listFrom(backup)));
     view.backup()
         .filter(BackupStatus::hasRestorableAgeMillis)
         .ifPresent(backup -> document.put("restorableAge", backup.getRestorableAgeMillis()));
     if (hasPortForStaleReads()) {
       document.put("staleReadsMillis", staleReadsMillis(view));
     }
-    document.put("hotSlots", HotSlot.in(view));
-    document.put("locks", GroupLocks.in(view));
+    document.put("hotSlots", HotSlot.listFrom(view));
+    document.put("locks", GroupLocks.listFrom(view));
     document.put("quotas", view.quotas());
     document.put("balancers", view.balancers());
     return document;
@@ -284,7 +284,7 @@ public final class ClusterTable {
       String name, List<?> list, ClusterView view) {
     List<String> leaderless =
         view.groups().stream()
-            .filter(group -> group.leader() == null && !view.isFounding(group))
+            .filter(group -> group.leader() == null && !view.isBootstrapping(group))
             .map(Group::name)
             .toList();
     List<?> findings =

@@ -30,10 +30,10 @@ public final class GroupTable {
           Objects.requireNonNullElse(group.leader(), "-"),
           String.join(" ", group.nodes()));
     }
-    return table.text(terminal) + underWay(overview);
+    return table.text(terminal) + progressSuffix(overview);
   }
 
-  public static String underWay(Overview overview) {
+  public static String progressSuffix(Overview overview) {
     return overview.progress().done()
         ? ""
         : "%n%nUnder way: %s.".formatted(ChangeDisplay.line(overview.progress()));

@@ -51,7 +51,7 @@ public final class QuotaTable {
   }
 
   /** Returns a line for each quota that has an allowance. */
-  public static List<String> allowances(List<QuotaStatus> quotas) {
+  public static List<String> allowanceLines(List<QuotaStatus> quotas) {
     return quotas.stream()
         .filter(quota -> quota.allowanceBytes() > 0)
         .map(quota ->
@@ -73,13 +73,13 @@ public final class QuotaTable {
     }
     QuotaStatus fullest = Collections.max(quotas, Comparator.comparingLong(QuotaStatus::percent));
     // The silent groups are those that did not report their usage.
-    String use =
+    String usage =
         fullest.silentGroups().isEmpty()
             ? "The fullest is '%s', at %d %%".formatted(fullest.prefix(), fullest.percent())
             : "Their use is unknown, so they may be exceeded: no answer from "
                 + String.join(", ", fullest.silentGroups());
-    List<String> lines = new ArrayList<>(allowances(quotas));
-    lines.addFirst(OneLine.printable("Quotas: " + quotas.size() + ". " + use + "."));
+    List<String> lines = new ArrayList<>(allowanceLines(quotas));
+    lines.addFirst(OneLine.printable("Quotas: " + quotas.size() + ". " + usage + "."));
     return lines;
   }
 }

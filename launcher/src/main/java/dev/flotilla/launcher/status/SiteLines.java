@@ -30,17 +30,17 @@ public final class SiteLines {
                   site.leaders() == 1
                       ? "1 group is led there"
                       : site.leaders() + " groups are led there",
-                  loss(site)));
+                  describeLossImpact(site)));
     }
     return lines;
   }
 
-  private static String loss(Site site) {
+  private static String describeLossImpact(Site site) {
     if (site.survivesLoss()) {
       return "the cluster survives its loss";
     }
     return "its loss would stop "
-        + Diagnosis.list(site.stoppedByLoss(), "and")
+        + Diagnosis.formatList(site.stoppedByLoss(), "and")
         + (site.majorityOf().isEmpty()
             ? ", but lose no write"
             : ", and may lose writes of " + String.join(", ", site.majorityOf()));

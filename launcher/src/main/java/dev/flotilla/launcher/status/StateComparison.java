@@ -68,12 +68,12 @@ public final class StateComparison {
   private void add(ClusterConfig config, ClusterView view) {
     for (ClusterView.Group group : view.groups()) {
       for (ClusterView.Member member : group.members()) {
-        boolean answers = member.state().isActive();
+        boolean isActive = member.state().isActive();
         add(
             group.name(),
             config.nodeName(member.node().id()),
             member.replica().getAppliedIndex(),
-            answers ? ClusterTable.hash(member) : null);
+            isActive ? ClusterTable.hash(member) : null);
       }
     }
   }
@@ -83,45 +83,49 @@ public final class StateComparison {
    * report one.
    */
   void add(String group, String node, long index, @Nullable String hash) {
-    GroupHashes seen = groups.computeIfAbsent(group, none -> new GroupHashes());
-    seen.nodes.add(node);
+    GroupHashes observed = groups.computeIfAbsent(group, key -> new GroupHashes());
+    observed.nodes.add(node);
     if (hash == null) {
       return;
     }
-    Map<String, String> at = seen.hashes.computeIfAbsent(index, none -> new TreeMap<>());
-    at.put(node, hash);
-    if (at.size() > 1) {
-      seen.compared.addAll(at.keySet());
-      seen.index = index;
-      seen.hash =
+    Map<String, String> hashesAtIndex =
+        observed.hashes.computeIfAbsent(index, key -> new TreeMap<>());
+    hashesAtIndex.put(node, hash);
+    if (hashesAtIndex.size() > 1) {
+      observed.compared.addAll(hashesAtIndex.keySet());
+      observed.index = index;
+      observed.hash =
           Collections.max(
-              at.values(),
-              Comparator.comparingInt(each -> Collections.frequency(at.values(), each)));
-      at.forEach((replica, found) -> {
-        if (!found.equals(seen.hash)) {
-          seen.differing.add(replica);
+              hashesAtIndex.values(),
+              Comparator.comparingInt(each -> Collections.frequency(hashesAtIndex.values(), each)));
+      hashesAtIndex.forEach((replica, found) -> {
+        if (!found.equals(observed.hash)) {
+          observed.differing.add(replica);
         }
       });
     }
-    while (seen.hashes.size() > MAX_INDEXES) {
-      seen.hashes.pollFirstEntry();
+    while (observed.hashes.size() > MAX_INDEXES) {
+      observed.hashes.pollFirstEntry();
     }
   }
 
   /** Returns whether, in every group, all replicas were compared or one is known to differ. */
   boolean isComplete() {
     return groups.values().stream()
-        .allMatch(seen -> !seen.differing.isEmpty() || seen.compared.containsAll(seen.nodes));
+        .allMatch(observed ->
+            !observed.differing.isEmpty() || observed.compared.containsAll(observed.nodes));
   }
 
   public List<Verdict> verdicts() {
     return groups.entrySet().stream().map(each -> verdict(each.getKey(), each.getValue())).toList();
   }
 
-  private static Verdict verdict(String group, GroupHashes seen) {
-    List<String> differing = List.copyOf(seen.differing);
-    List<String> same = seen.compared.stream().filter(node -> !differing.contains(node)).toList();
-    List<String> rest = seen.nodes.stream().filter(node -> !seen.compared.contains(node)).toList();
-    return new Verdict(group, same, seen.index, seen.hash, differing, rest);
+  private static Verdict verdict(String group, GroupHashes observed) {
+    List<String> differing = List.copyOf(observed.differing);
+    List<String> same =
+        observed.compared.stream().filter(node -> !differing.contains(node)).toList();
+    List<String> notCompared =
+        observed.nodes.stream().filter(node -> !observed.compared.contains(node)).toList();
+    return new Verdict(group, same, observed.index, observed.hash, differing, notCompared);
   }
 }

@@ -6,23 +6,23 @@ import java.util.List;
 public final class Banner {
   private Banner() {}
 
-  private static final List<String> SAILS =
+  private static final List<String> LOGO =
       List.of(
           "    |\\      |\\      |\\",
           "    | \\     | \\     | \\",
           "    |__\\    |__\\    |__\\",
           "  \\____/  \\____/  \\____/");
 
-  public static void print(Terminal terminal, String version, String shape) {
+  public static void print(Terminal terminal, String version, String subtitle) {
     terminal.line();
-    for (int i = 0; i < SAILS.size(); i++) {
-      String beside =
+    for (int i = 0; i < LOGO.size(); i++) {
+      String caption =
           switch (i) {
             case 1 -> "   " + terminal.bold("Flotilla") + " " + version;
-            case 2 -> "  " + terminal.dim(shape);
+            case 2 -> "  " + terminal.dim(subtitle);
             default -> "";
           };
-      terminal.line(terminal.cyan(SAILS.get(i)) + beside);
+      terminal.line(terminal.cyan(LOGO.get(i)) + caption);
     }
     terminal.line();
   }

@@ -40,11 +40,11 @@ public final class CheckedOutput extends FilterOutputStream {
    * scan | head}, is not a failure.
    */
   public int exitCode(int code) {
-    IOException lost = failure;
-    if (code != ExitCode.DONE || lost == null || isBrokenPipe(lost)) {
+    IOException writeFailure = failure;
+    if (code != ExitCode.DONE || writeFailure == null || isBrokenPipe(writeFailure)) {
       return code;
     }
-    System.err.println("error: Standard output cannot be written: " + lost.getMessage());
+    System.err.println("error: Standard output cannot be written: " + writeFailure.getMessage());
     return ExitCode.FAILED;
   }
 

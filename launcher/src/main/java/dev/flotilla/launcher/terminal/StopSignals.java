@@ -51,9 +51,9 @@ public final class StopSignals {
     stop("Ctrl-C");
   }
 
-  private void stop(Signal signal, String why) {
+  private void stop(Signal signal, String cause) {
     exitCode = 128 + signal.getNumber();
-    stop(why);
+    stop(cause);
   }
 
   /** Returns the conventional exit code for the received signal: 128 plus the signal's number. */
@@ -62,8 +62,8 @@ public final class StopSignals {
   }
 
   /** Requests a stop. Later reasons are ignored. */
-  public void stop(String why) {
-    reason.complete(why);
+  public void stop(String cause) {
+    reason.complete(cause);
   }
 
   /**

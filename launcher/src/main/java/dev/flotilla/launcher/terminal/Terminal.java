@@ -37,15 +37,15 @@ public final class Terminal {
   public static Terminal system(Map<String, String> environment) {
     boolean tty = Boolean.getBoolean(TTY_PROPERTY);
     boolean dumb = "dumb".equals(environment.get("TERM"));
-    boolean refused = !environment.getOrDefault("NO_COLOR", "").isEmpty();
-    return new Terminal(System.out, System.err, tty && !dumb, tty && !dumb && !refused);
+    boolean noColor = !environment.getOrDefault("NO_COLOR", "").isEmpty();
+    return new Terminal(System.out, System.err, tty && !dumb, tty && !dumb && !noColor);
   }
 
   /**
    * Returns a terminal that discards standard output, to suppress human-readable text in JSON
    * output mode.
    */
-  public Terminal withoutText() {
+  public Terminal stderrOnly() {
     return new Terminal(new PrintStream(OutputStream.nullOutputStream()), err, false, false);
   }
 
@@ -60,7 +60,7 @@ public final class Terminal {
   }
 
   /** Prints to standard error, so that a pipe receives only the command's output. */
-  public synchronized void problem(String text) {
+  public synchronized void printErr(String text) {
     clearProgress();
     err.println(text);
     err.flush();
@@ -92,7 +92,7 @@ public final class Terminal {
    * @param notice what continues or is left incomplete, and what to do about it; empty for no
    *     notice
    */
-  public void whenInterrupted(String notice) {
+  public void setInterruptNotice(String notice) {
     interruptNotice = notice;
   }
 

@@ -97,7 +97,7 @@ public final class GroupsCommand implements Callable<Integer> {
             api.addGroup(group, flags.options()),
             flags,
             options,
-            ChangeDisplay::slotsAreSettled,
+            ChangeDisplay::isRebalanced,
             overview -> find(overview, name).isPresent());
   }
 
@@ -134,7 +134,7 @@ public final class GroupsCommand implements Callable<Integer> {
             api.setWeight(name, weight, flags.options()),
             flags,
             options,
-            ChangeDisplay::slotsAreSettled,
+            ChangeDisplay::isRebalanced,
             overview -> find(overview, name).filter(it -> it.weight() == weight).isPresent());
   }
 

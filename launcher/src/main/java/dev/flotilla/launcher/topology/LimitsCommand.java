@@ -6,7 +6,7 @@ import dev.flotilla.launcher.connect.ClientOptions;
 import dev.flotilla.launcher.connect.TopologyApi;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
-import dev.flotilla.launcher.options.FlagValues;
+import dev.flotilla.launcher.options.OptionConverters;
 import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.proto.operation.ValueLimits;
 import dev.flotilla.text.Sizes;
@@ -23,7 +23,7 @@ import picocli.CommandLine.Option;
     commandListHeading = "%nTo change that:%n",
     footer = "  flotilla limits raise    gives an upgraded cluster the limit of a new one")
 public final class LimitsCommand implements Callable<Integer> {
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final long POLL_MILLIS = 200;
 
   @Mixin private ClientOptions options = new ClientOptions();
@@ -50,7 +50,7 @@ public final class LimitsCommand implements Callable<Integer> {
       text += " To allow " + Sizes.format(ValueLimits.MAX_BYTES) + ": flotilla limits raise";
     }
     options.print(terminal, report, text);
-    warnOfFile(report);
+    warnIfFileLimitIsLower(report);
     return ExitCode.DONE;
   }
 
@@ -66,39 +66,39 @@ public final class LimitsCommand implements Callable<Integer> {
               names = "--value-bytes",
               paramLabel = "SIZE",
               defaultValue = "4MiB",
-              converter = FlagValues.Size.class,
+              converter = OptionConverters.Size.class,
               description = "The new limit. The default and the highest is 4MiB.")
           long bytes)
       throws InterruptedException {
     TopologyApi api = new TopologyApi(options.client());
-    LimitsReport ordered = api.raiseValueLimit(bytes);
-    LimitsReport now =
-        poller.poll(api::limits, report -> report.valueBytes() >= bytes, PATIENCE, POLL_MILLIS);
-    if (now.valueBytes() < bytes) {
+    LimitsReport accepted = api.raiseValueLimit(bytes);
+    LimitsReport current =
+        poller.poll(api::limits, report -> report.valueBytes() >= bytes, TIMEOUT, POLL_MILLIS);
+    if (current.valueBytes() < bytes) {
       throw CommandFailure.noQuorum(
           "The new limit is ordered, but some group has not taken it yet.",
           "See flotilla status. The limit rises by itself once every group takes writes.");
     }
-    LimitsReport done =
+    LimitsReport result =
         new LimitsReport(
-            ordered.summary(),
+            accepted.summary(),
             false,
-            ordered.changed(),
-            now.valueBytes(),
-            now.wantedValueBytes(),
-            now.fileValueBytes());
-    options.print(terminal, done, done.summary());
-    warnOfFile(done);
+            accepted.changed(),
+            current.valueBytes(),
+            current.wantedValueBytes(),
+            current.fileValueBytes());
+    options.print(terminal, result, result.summary());
+    warnIfFileLimitIsLower(result);
     return ExitCode.DONE;
   }
 
-  private void warnOfFile(LimitsReport report) {
-    Integer file = report.fileValueBytes();
-    if (file != null && file < report.valueBytes()) {
-      terminal.problem(
+  private void warnIfFileLimitIsLower(LimitsReport report) {
+    Integer fileLimit = report.fileValueBytes();
+    if (fileLimit != null && fileLimit < report.valueBytes()) {
+      terminal.printErr(
           ("warning: this balancer takes only %s, because of limits.value-bytes. To allow more,"
                   + " remove that setting, and restart the nodes and balancers.")
-              .formatted(Sizes.format(file)));
+              .formatted(Sizes.format(fileLimit)));
     }
   }
 }

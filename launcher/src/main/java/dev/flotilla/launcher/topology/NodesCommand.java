@@ -53,7 +53,7 @@ public final class NodesCommand implements Callable<Integer> {
   int list(@Mixin ClientOptions options) {
     TopologyApi api = new TopologyApi(options.client());
     Overview overview = api.overview();
-    Map<String, String> troubles = options.json() ? Map.of() : api.troubles();
+    Map<String, String> problems = options.json() ? Map.of() : api.problemCauses();
     Table table =
         new Table(
             "NODE",
@@ -68,9 +68,9 @@ public final class NodesCommand implements Callable<Integer> {
     StringBuilder reasons = new StringBuilder();
     for (Overview.Node node : overview.nodes()) {
       HealthSummary health = node.health();
-      String trouble = troubles.get(node.name());
-      if (health != null && trouble != null) {
-        health = health.withFinding(trouble);
+      String problem = problems.get(node.name());
+      if (health != null && problem != null) {
+        health = health.withFinding(problem);
       }
       if (health != null && !health.reason().isEmpty()) {
         reasons.append(System.lineSeparator()).append(node.name() + ": " + health.reason());
@@ -80,7 +80,7 @@ public final class NodesCommand implements Callable<Integer> {
           node.address(),
           node.zone(),
           node.answers() ? node.state() : new Table.Cell(node.state() + ", down", terminal::red),
-          health == null ? "" : cell(health),
+          health == null ? "" : healthCell(health),
           // The state "troubled" means that the status reports a problem with the node. Omit the
           // score then, because it only compares nodes with each other and does not reflect that
           // problem.
@@ -90,11 +90,11 @@ public final class NodesCommand implements Callable<Integer> {
           String.join(" ", node.groups()));
     }
     options.print(
-        terminal, overview, table.text(terminal) + reasons + GroupTable.underWay(overview));
+        terminal, overview, table.text(terminal) + reasons + GroupTable.progressSuffix(overview));
     return ExitCode.DONE;
   }
 
-  private Table.Cell cell(HealthSummary health) {
+  private Table.Cell healthCell(HealthSummary health) {
     return switch (health.state()) {
       case "healthy" -> new Table.Cell(health.state(), terminal::green);
       case "slow", "troubled" -> new Table.Cell(health.state(), terminal::yellow);
@@ -134,7 +134,7 @@ public final class NodesCommand implements Callable<Integer> {
             api.pauseNode(name, flags.options()),
             flags,
             options,
-            _ -> !isLosingLeaders(api.placement(), name),
+            _ -> !isTransferringLeaderships(api.placement(), name),
             overview -> find(overview, name).filter(it -> it.state().equals("paused")).isPresent());
   }
 
@@ -142,7 +142,7 @@ public final class NodesCommand implements Callable<Integer> {
    * Returns whether leaderships are still being transferred away from the node. Blocked transfers
    * are ignored; the node transfers those leaderships when it stops.
    */
-  private static boolean isLosingLeaders(PlacementReport placement, String name) {
+  private static boolean isTransferringLeaderships(PlacementReport placement, String name) {
     return placement.steps().stream()
         .filter(step -> step.rule().equals("evacuate") && name.equals(step.from()))
         .anyMatch(step -> step.waitsFor().isEmpty());

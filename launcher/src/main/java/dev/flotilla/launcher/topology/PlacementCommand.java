@@ -38,7 +38,7 @@ import picocli.CommandLine.Parameters;
     })
 public final class PlacementCommand implements Callable<Integer> {
   /** The maximum number of steps in text output. Further steps are shown by {@code -o json}. */
-  private static final int MAX_STEPS = 30;
+  private static final int MAX_SHOWN_STEPS = 30;
 
   @Mixin private ClientOptions options = new ClientOptions();
   @Mixin private DryRun flags = new DryRun();
@@ -59,18 +59,19 @@ public final class PlacementCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     TopologyApi api = new TopologyApi(options.client());
-    PlacementReport now = api.placement();
-    return show(options, flags.dryRun && now.paused() ? api.pausePlacement(false, true) : now);
+    PlacementReport current = api.placement();
+    return show(
+        options, flags.dryRun && current.paused() ? api.pausePlacement(false, true) : current);
   }
 
   @Command(name = "pause", description = "Starts no more steps, except for flotilla nodes remove.")
   int pause(@Mixin ClientOptions options, @Mixin DryRun own) {
-    return show(options, new TopologyApi(options.client()).pausePlacement(true, isDry(own)));
+    return show(options, new TopologyApi(options.client()).pausePlacement(true, isDryRun(own)));
   }
 
   @Command(name = "resume", description = "Ends the pause.")
   int resume(@Mixin ClientOptions options, @Mixin DryRun own) {
-    return show(options, new TopologyApi(options.client()).pausePlacement(false, isDry(own)));
+    return show(options, new TopologyApi(options.client()).pausePlacement(false, isDryRun(own)));
   }
 
   @Command(name = "set", description = "Changes settings; flotilla placement lists them.")
@@ -88,7 +89,7 @@ public final class PlacementCommand implements Callable<Integer> {
             "As in: flotilla placement set dead-after=5m");
       }
     }
-    return show(options, new TopologyApi(options.client()).setPlacement(settings, isDry(own)));
+    return show(options, new TopologyApi(options.client()).setPlacement(settings, isDryRun(own)));
   }
 
   @Command(name = "pin", description = "Keeps a group on its nodes, except for repairs and drains.")
@@ -96,7 +97,7 @@ public final class PlacementCommand implements Callable<Integer> {
       @Mixin ClientOptions options,
       @Mixin DryRun own,
       @Parameters(paramLabel = "GROUP", description = "As in g1.") String group) {
-    return show(options, new TopologyApi(options.client()).pinGroup(group, true, isDry(own)));
+    return show(options, new TopologyApi(options.client()).pinGroup(group, true, isDryRun(own)));
   }
 
   @Command(name = "unpin", description = "Lets the planner move a group's replicas again.")
@@ -104,14 +105,14 @@ public final class PlacementCommand implements Callable<Integer> {
       @Mixin ClientOptions options,
       @Mixin DryRun own,
       @Parameters(paramLabel = "GROUP", description = "As in g1.") String group) {
-    return show(options, new TopologyApi(options.client()).pinGroup(group, false, isDry(own)));
+    return show(options, new TopologyApi(options.client()).pinGroup(group, false, isDryRun(own)));
   }
 
   /**
    * Returns whether {@code --dry-run} was given, either after the subcommand's name ({@code own})
    * or before it.
    */
-  private boolean isDry(DryRun own) {
+  private boolean isDryRun(DryRun own) {
     return own.dryRun || flags.dryRun;
   }
 
@@ -131,7 +132,7 @@ public final class PlacementCommand implements Callable<Integer> {
     if (report.steps().isEmpty()) {
       lines.add("There is nothing to repair or balance.");
     }
-    for (PlacementReport.Step step : report.steps().stream().limit(MAX_STEPS).toList()) {
+    for (PlacementReport.Step step : report.steps().stream().limit(MAX_SHOWN_STEPS).toList()) {
       lines.add(
           "%-8s  %-8s  %s: %s".formatted(step.state(), step.rule(), step.action(), step.reason()));
       if (!step.waitsFor().isEmpty()) {
@@ -140,9 +141,9 @@ public final class PlacementCommand implements Callable<Integer> {
         lines.add(" ".repeat(20) + "for " + Amounts.seconds(step.seconds()));
       }
     }
-    int more = Math.max(0, report.steps().size() - MAX_STEPS) + report.moreSteps();
-    if (more > 0) {
-      lines.add("%s more steps follow; see -o json.".formatted(more));
+    int omittedSteps = Math.max(0, report.steps().size() - MAX_SHOWN_STEPS) + report.moreSteps();
+    if (omittedSteps > 0) {
+      lines.add("%s more steps follow; see -o json.".formatted(omittedSteps));
     }
     lines.add("");
     if (!report.pinned().isEmpty()) {

@@ -8,7 +8,7 @@ import dev.flotilla.launcher.connect.HttpApi;
 import dev.flotilla.launcher.connect.TopologyApi;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
-import dev.flotilla.launcher.options.FlagValues;
+import dev.flotilla.launcher.options.OptionConverters;
 import dev.flotilla.launcher.status.QuotaTable;
 import dev.flotilla.launcher.terminal.Amounts;
 import dev.flotilla.launcher.terminal.Terminal;
@@ -47,15 +47,15 @@ public final class QuotasCommand implements Callable<Integer> {
   @Mixin private ClientOptions options = new ClientOptions();
 
   private final Terminal terminal;
-  private final InputStream answers;
+  private final InputStream input;
 
   public QuotasCommand(Terminal terminal) {
     this(terminal, System.in);
   }
 
-  QuotasCommand(Terminal terminal, InputStream answers) {
+  QuotasCommand(Terminal terminal, InputStream input) {
     this.terminal = terminal;
-    this.answers = answers;
+    this.input = input;
   }
 
   @Override
@@ -82,7 +82,7 @@ public final class QuotasCommand implements Callable<Integer> {
               names = "--bytes",
               paramLabel = "SIZE",
               required = true,
-              converter = FlagValues.Size.class,
+              converter = OptionConverters.Size.class,
               description = "The limit for all groups together, as in 2GiB.")
           long bytes,
       @Option(
@@ -116,9 +116,9 @@ public final class QuotasCommand implements Callable<Integer> {
     QuotaReport report = api.setQuota(prefix, bytes, evict, onlyVolatile, false);
     options.print(terminal, report, OneLine.printable(report.summary()));
     if (prefix.endsWith("*")) {
-      terminal.problem("warning: a prefix is no pattern, so its * stands for itself.");
+      terminal.printErr("warning: a prefix is no pattern, so its * stands for itself.");
     } else if (!options.json()) {
-      DatabaseHint.ofPrefix(http, prefix).ifPresent(hint -> terminal.problem("note: " + hint));
+      DatabaseHint.ofPrefix(http, prefix).ifPresent(hint -> terminal.printErr("note: " + hint));
     }
     return ExitCode.DONE;
   }
@@ -160,7 +160,7 @@ public final class QuotasCommand implements Callable<Integer> {
     terminal.line(effect);
     terminal.line("Type yes to go on.");
     String answer =
-        new BufferedReader(new InputStreamReader(answers, StandardCharsets.UTF_8)).readLine();
+        new BufferedReader(new InputStreamReader(input, StandardCharsets.UTF_8)).readLine();
     if (answer == null || !Set.of("y", "yes").contains(answer.strip().toLowerCase(Locale.ROOT))) {
       throw CommandFailure.failed("Nothing was changed.", "");
     }

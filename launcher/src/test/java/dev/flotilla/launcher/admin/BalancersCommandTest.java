@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ClusterYaml;
-import dev.flotilla.server.config.FileBalancers;
+import dev.flotilla.server.config.ConfiguredBalancers;
 import dev.flotilla.server.config.Overrides;
 import dev.flotilla.server.node.BalancerInstance;
 import dev.flotilla.server.node.NodeInstance;
@@ -108,9 +108,10 @@ final class BalancersCommandTest {
   private BalancerInstance start(String name, String... sets) throws IOException {
     Overrides overrides = Overrides.of(List.of(sets), Map.of());
     ClusterConfig config =
-        FileBalancers.select(given -> ClusterYaml.read(file, given), name, overrides, _ -> true)
+        ConfiguredBalancers.select(
+                given -> ClusterYaml.read(file, given), name, overrides, _ -> true)
             .config();
-    return BalancerInstance.start(config, BalancerInstance.Operator.PLAIN, null);
+    return BalancerInstance.start(config, BalancerInstance.DashboardOptions.NONE, null);
   }
 
   private String run(String line) {

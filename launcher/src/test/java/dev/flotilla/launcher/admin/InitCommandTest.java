@@ -152,7 +152,7 @@ class InitCommandTest {
               .addMembers(Member.newBuilder().setNode(1))
               .addMembers(Member.newBuilder().setNode(2))
               .build();
-      MetaLayout.change(connection.store(), 1, before).join();
+      MetaLayout.updateMembers(connection.store(), 1, before).join();
       // Its exit code says that meta, which n3 may lead too, has no other member.
       new CommandRun().run("step-down", leaderOfG1(), "--config", file.toString());
       awaitMembersInMeta(connection.store(), 1, 2, 3);
@@ -277,10 +277,13 @@ class InitCommandTest {
 
   @Test
   void nodesOfDifferentReleasesCauseAWarning() {
-    assertThat(InitCommand.mixedReleases(view(Map.of("a:1", knowing(1, 7), "a:2", knowing(2, 7)))))
+    assertThat(
+            InitCommand.mixedReleasesWarning(
+                view(Map.of("a:1", knowing(1, 7), "a:2", knowing(2, 7)))))
         .isEmpty();
     assertThat(
-            InitCommand.mixedReleases(view(Map.of("a:1", knowing(1, 7), "a:2", knowing(2, 6))))
+            InitCommand.mixedReleasesWarning(
+                    view(Map.of("a:1", knowing(1, 7), "a:2", knowing(2, 6))))
                 .orElseThrow())
         .contains("0.5 and 0.6");
   }

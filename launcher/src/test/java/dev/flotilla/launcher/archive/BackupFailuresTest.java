@@ -12,9 +12,9 @@ final class BackupFailuresTest {
   @Test
   void onlyAFullDiskIsBlamedOnTheWorkFolder() {
     Exception full = new UncheckedIOException(new IOException("No space left on device"));
-    assertThat(BackupFailures.ofRebuilding(full, "twice a backup").advice())
+    assertThat(BackupFailures.ofRebuild(full, "twice a backup").advice())
         .contains("twice a backup", "--work-dir");
-    assertThat(BackupFailures.ofRebuilding(ArchiveException.missing("g/a"), "twice").advice())
+    assertThat(BackupFailures.ofRebuild(ArchiveException.missing("g/a"), "twice").advice())
         .contains("backup verify")
         .doesNotContain("--work-dir");
   }
@@ -25,7 +25,7 @@ final class BackupFailuresTest {
     IOException ofTarget =
         new ArchiveException(ArchiveException.Reason.UNAVAILABLE, "cannot list /b", denied);
     assertThat(BackupFailures.of(ofTarget).advice()).contains("/b/g", "owner", "chown");
-    assertThat(BackupFailures.ofRebuilding(denied, "twice").text()).contains("permission denied");
+    assertThat(BackupFailures.ofRebuild(denied, "twice").text()).contains("permission denied");
     assertThat(BackupFailures.of(new IOException("reset")).advice()).isEmpty();
   }
 }

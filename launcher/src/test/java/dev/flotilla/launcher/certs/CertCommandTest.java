@@ -33,12 +33,12 @@ class CertCommandTest {
 
   @TempDir Path temp;
 
-  private CertificateFolder certificates = new CertificateFolder(Path.of("."));
+  private CertificateDirectory certificates = new CertificateDirectory(Path.of("."));
 
   @BeforeEach
   void write() throws IOException {
     Files.writeString(temp.resolve("shop.yaml"), CLUSTER);
-    certificates = new CertificateFolder(temp.resolve("tls"));
+    certificates = new CertificateDirectory(temp.resolve("tls"));
   }
 
   private CommandRun run(int exitCode, String... arguments) {
@@ -51,7 +51,7 @@ class CertCommandTest {
   }
 
   private X509Certificate certificate(String name) throws IOException {
-    return certificates.issued().get(name);
+    return certificates.issuedCertificates().get(name);
   }
 
   private List<Object> names(String name) throws Exception {
@@ -64,7 +64,7 @@ class CertCommandTest {
   void everyProcessOfTheClusterFileGetsACertificateWithItsAddresses() throws Exception {
     assertThat(run(ExitCode.DONE, "create").out()).contains("tls: tls");
     Files.writeString(temp.resolve("tls/._n1.crt"), "what macOS adds to a copy");
-    assertThat(certificates.issued()).containsOnlyKeys("admin", "balancer", "n1", "n2");
+    assertThat(certificates.issuedCertificates()).containsOnlyKeys("admin", "balancer", "n1", "n2");
     assertThat(names("n1"))
         .contains("flotilla://shop/node/1", "10.0.0.1", "localhost", "127.0.0.1")
         .doesNotContain("0.0.0.0");
@@ -144,8 +144,9 @@ class CertCommandTest {
     run(ExitCode.DONE, "create");
     run(ExitCode.DONE, "revoke", "n1");
     Files.writeString(temp.resolve("tls/ca.crl"), "");
-    assertThatThrownBy(
-            () -> Credentials.load(ClusterConfig.Tls.in(certificates.path()).files("n2")).close())
+    assertThatThrownBy(() ->
+            Credentials.load(ClusterConfig.Tls.inDirectory(certificates.path()).files("n2"))
+                .close())
         .isInstanceOf(IOException.class)
         .hasMessageContaining("found none");
   }

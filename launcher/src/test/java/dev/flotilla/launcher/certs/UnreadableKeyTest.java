@@ -39,7 +39,7 @@ class UnreadableKeyTest {
     ClusterConfig config =
         new DataDirectory(temp)
             .prepare(new LocalLayout(FreePorts.base(), 1, 1), true, Overrides.none());
-    CertificateFolder.createLocal(config, () -> CertificateNames.all(config));
+    CertificateDirectory.createLocal(config, () -> CertificateNames.all(config));
     for (String key : List.of("balancer.key", "admin.key")) {
       Files.setPosixFilePermissions(temp.resolve("tls").resolve(key), Set.of());
     }

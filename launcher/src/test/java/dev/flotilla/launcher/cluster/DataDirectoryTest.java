@@ -100,8 +100,8 @@ class DataDirectoryTest {
     fresh.lock(Duration.ZERO).close();
     assertThat(Files.getPosixFilePermissions(fresh.path()))
         .isEqualTo(PosixFilePermissions.fromString("rwx------"));
-    assertThat(PrivateDirectory.isOpenToAll(fresh.path())).isFalse();
-    assertThat(PrivateDirectory.isOpenToAll(Path.of("/"))).isTrue();
+    assertThat(PrivateDirectory.isWorldAccessible(fresh.path())).isFalse();
+    assertThat(PrivateDirectory.isWorldAccessible(Path.of("/"))).isTrue();
   }
 
   @Test
@@ -170,7 +170,7 @@ class DataDirectoryTest {
     assertThat(later.bootstrap()).isFalse();
     assertThat(Files.readString(directory.configFile())).doesNotContain("bootstrap");
     directory.markBootstrapped();
-    assertThat(directory.stored()).contains(later);
+    assertThat(directory.storedConfig()).contains(later);
   }
 
   @Test
@@ -190,7 +190,7 @@ class DataDirectoryTest {
     Files.createFile(own);
 
     directory.prepareRestore(
-        new LocalLayout(8080, 1, 2), new DataDirectory.Restoring("shop", List.of()));
+        new LocalLayout(8080, 1, 2), new DataDirectory.RestoreSpec("shop", List.of()));
     ClusterConfig config = prepare(8080, 1, 2);
     Path log = Files.createDirectories(config.node(2).directory().resolve("wal"));
     directory.requireOnlyDataOf(config);

@@ -47,12 +47,12 @@ class JoiningNodeTest {
   }
 
   private ClusterConfig.Node enter(JoiningNode node) throws Exception {
-    return node.enter(directory, Overrides.none()).node(node.name()).orElseThrow();
+    return node.addToClusterFile(directory, Overrides.none()).node(node.name()).orElseThrow();
   }
 
   private void refused(JoiningNode node, int exitCode, String message) {
     assertThatExceptionOfType(CommandFailure.class)
-        .isThrownBy(() -> node.enter(directory, Overrides.none()))
+        .isThrownBy(() -> node.addToClusterFile(directory, Overrides.none()))
         .withMessageContaining(message)
         .satisfies(e -> assertThat(e.exitCode()).isEqualTo(exitCode));
   }
@@ -65,7 +65,7 @@ class JoiningNodeTest {
     assertThat(node.directory()).isEqualTo(directory.path().resolve("n10"));
     assertThat(node.http().listen().port()).isGreaterThanOrEqualTo(BASE + 10);
     assertThat(node.grpc().listen().port()).isGreaterThanOrEqualTo(BASE - 1_079 + 9);
-    assertThat(directory.stored().orElseThrow().node("n10")).contains(node);
+    assertThat(directory.storedConfig().orElseThrow().node("n10")).contains(node);
     assertThat(enter(joining("n10", "g1"))).isEqualTo(node);
   }
 
@@ -135,14 +135,14 @@ class JoiningNodeTest {
       all.add(
           CompletableFuture.runAsync(() -> {
             try {
-              node.enter(directory, Overrides.none());
+              node.addToClusterFile(directory, Overrides.none());
             } catch (IOException | InterruptedException e) {
               throw new AssertionError(e);
             }
           }));
     }
     all.forEach(CompletableFuture::join);
-    ClusterConfig stored = directory.stored().orElseThrow();
+    ClusterConfig stored = directory.storedConfig().orElseThrow();
     assertThat(stored.nodes()).hasSize(11);
   }
 
@@ -157,7 +157,7 @@ class JoiningNodeTest {
             Optional.empty(),
             Optional.of("0.0.0.0"),
             "b");
-    ClusterConfig.Node joined = node.joined(directory.stored().orElseThrow()).node(10);
+    ClusterConfig.Node joined = node.applyTo(directory.storedConfig().orElseThrow()).node(10);
 
     assertThat(joined.zone()).isEqualTo("b");
     assertThat(joined.grpc().listen()).hasToString("0.0.0.0:7001");

@@ -38,7 +38,7 @@ class JvmClusterTest {
     return JvmCluster.start(
         config,
         false,
-        BalancerInstance.Operator.PLAIN,
+        BalancerInstance.DashboardOptions.NONE,
         (exitCode, reason, cause) -> fail("fatal " + exitCode + ": " + reason, cause));
   }
 

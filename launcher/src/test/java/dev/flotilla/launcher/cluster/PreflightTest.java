@@ -80,7 +80,8 @@ class PreflightTest {
       ClusterConfig.Admin admin = ClusterConfig.Admin.LOOPBACK;
       Preflight.requireProtected(open.with(new ClusterConfig.Security(admin, true, null)), wanted);
       Preflight.requireProtected(
-          open.with(new ClusterConfig.Security(admin, false, ClusterConfig.Tls.in(directory))),
+          open.with(
+              new ClusterConfig.Security(admin, false, ClusterConfig.Tls.inDirectory(directory))),
           wanted);
     }
   }

@@ -17,11 +17,11 @@ class StartScriptCommandTest {
 
   @Test
   void aSessionOfItsOwnIsBest() {
-    assertThat(StartScript.detached(COMMAND, name -> true))
+    assertThat(StartScript.detachedCommand(COMMAND, name -> true))
         .containsExactly("setsid", "flotilla", "up");
-    assertThat(StartScript.detached(COMMAND, name -> name.equals("nohup")))
+    assertThat(StartScript.detachedCommand(COMMAND, name -> name.equals("nohup")))
         .containsExactly("nohup", "flotilla", "up");
-    assertThat(StartScript.detached(COMMAND, name -> false)).isEqualTo(COMMAND);
+    assertThat(StartScript.detachedCommand(COMMAND, name -> false)).isEqualTo(COMMAND);
   }
 
   @Test

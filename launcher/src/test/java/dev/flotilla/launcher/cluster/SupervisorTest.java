@@ -28,9 +28,9 @@ class SupervisorTest {
     try (Supervisor supervisor =
         new Supervisor(
             directory, config, Map.of(), run.terminal, signals, ProcessFile.PortProblems.NONE)) {
-      supervisor.start(new Supervisor.Commands("false", List.of(), List.of()));
-      assertThat(signals.await()).isEqualTo(Supervisor.ALL_ENDED);
-      assertThat(supervisor.hasChildEnded()).isTrue();
+      supervisor.start(new Supervisor.ChildCommands("false", List.of(), List.of()));
+      assertThat(signals.await()).isEqualTo(Supervisor.ALL_EXITED);
+      assertThat(supervisor.hasChildExited()).isTrue();
       assertThat(run.err())
           .contains("ended with exit code 1", "with: false node --cluster", "with: false balancer");
       assertThat(ProcessFile.read(temp).orElseThrow().processes()).isTrue();

@@ -89,7 +89,7 @@ class UnknownPeerTest {
         JvmCluster.start(
             config,
             false,
-            BalancerInstance.Operator.PLAIN,
+            BalancerInstance.DashboardOptions.NONE,
             (exitCode, reason, cause) -> fail("fatal " + exitCode + ": " + reason, cause));
     network = new Network(1);
     assertThat(Readiness.await(config, Duration.ofSeconds(60), () -> false, _ -> {}).missing())

@@ -81,9 +81,9 @@ class ClientOptionsTest {
 
   @Test
   void aBalancerMayStandBehindTls() {
-    assertThat(ClusterOption.parse("https://db.example/")).hasToString("https://db.example");
-    assertThat(ClusterOption.parse("10.0.0.9:8080")).hasToString("http://10.0.0.9:8080");
-    assertThatThrownBy(() -> ClusterOption.parse("ftp://db.example"))
+    assertThat(ClusterOption.parseUrl("https://db.example/")).hasToString("https://db.example");
+    assertThat(ClusterOption.parseUrl("10.0.0.9:8080")).hasToString("http://10.0.0.9:8080");
+    assertThatThrownBy(() -> ClusterOption.parseUrl("ftp://db.example"))
         .isInstanceOf(CommandFailure.class);
   }
 
@@ -107,7 +107,7 @@ class ClientOptionsTest {
         arguments.addAll(List.of("-c", balancer.url()));
         CommandRun refused = new CommandRun();
         assertThat(refused.run(arguments.toArray(String[]::new))).isEqualTo(ExitCode.FAILED);
-        assertThat(refused.err()).contains(HttpApi.LOG_IN);
+        assertThat(refused.err()).contains(HttpApi.LOGIN_ADVICE);
         arguments.addAll(List.of("--token-file", token));
         assertThat(run.run(arguments.toArray(String[]::new))).as(run.err()).isZero();
       }
@@ -131,7 +131,7 @@ class ClientOptionsTest {
         CommandRun refused = new CommandRun();
         // The file's path also serves as the name, the prefix and the file to import.
         assertThat(refused.run(command, token, "-c", balancer.url())).isEqualTo(ExitCode.FAILED);
-        assertThat(refused.err()).contains("requires a login", HttpApi.LOG_IN);
+        assertThat(refused.err()).contains("requires a login", HttpApi.LOGIN_ADVICE);
         assertThat(balancer.requests).containsExactly("GET /v1/layout");
       }
     }

@@ -47,7 +47,7 @@ final class ClusterUpgradeTest {
 
   @Test
   void aBalancerThatHasJustBeenRestartedIsWaitedFor() throws InterruptedException {
-    oldBalancerUntil = ClusterUpgrade.BALANCER_MEMORY.toMillis();
+    oldBalancerUntil = ClusterUpgrade.BALANCER_RETENTION.toMillis();
 
     assertThat(await(false).obstacles(false)).isEmpty();
   }

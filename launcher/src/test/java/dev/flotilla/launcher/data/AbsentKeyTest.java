@@ -29,7 +29,7 @@ final class AbsentKeyTest {
     PrintStream err = new PrintStream(bytes, true, StandardCharsets.UTF_8);
     Terminal terminal = new Terminal(new CommandRun().terminal.out(), err, true, false);
     assertThat(
-            CommandTree.only(terminal, "get")
+            CommandTree.forCommand(terminal, "get")
                 .setErr(new PrintWriter(err, true, StandardCharsets.UTF_8))
                 .execute("get", key, "-o", format, "-c", balancer.url()))
         .isEqualTo(ExitCode.NOT_FOUND);

@@ -20,7 +20,7 @@ class BatchLineFuzzTest {
             "# SET a 1",
             "SET \"a b\" 'c' EX 60 NX",
             "INCRBY a 5")
-        .run(input -> acceptAll(input, BatchLine.Form.TEXT));
+        .run(input -> acceptAll(input, BatchLine.Syntax.TEXT));
   }
 
   @Test
@@ -31,10 +31,10 @@ class BatchLineFuzzTest {
             "{\"op\":\"get\",\"key_base64\":\"YWI=\"}",
             "{\"op\":\"delete\",\"key\":\"a\",\"if_revision\":3}",
             "{\"ops\":[{\"op\":\"get\",\"key\":\"a\"},\n{\"op\":\"get\",\"key\":\"b\"}]}")
-        .run(input -> acceptAll(input, BatchLine.Form.JSON));
+        .run(input -> acceptAll(input, BatchLine.Syntax.JSON));
   }
 
-  private static void acceptAll(byte[] input, BatchLine.Form form) {
+  private static void acceptAll(byte[] input, BatchLine.Syntax form) {
     BatchLine.parse(7, new String(input, StandardCharsets.UTF_8), form)
         .forEach(BatchLineFuzzTest::accept);
   }

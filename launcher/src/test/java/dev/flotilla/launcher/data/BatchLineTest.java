@@ -10,7 +10,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class BatchLineTest {
   private static Optional<BatchLine> parse(boolean json, String line) {
-    return BatchLine.parse(7, line, json ? BatchLine.Form.JSON : BatchLine.Form.TEXT).stream()
+    return BatchLine.parse(7, line, json ? BatchLine.Syntax.JSON : BatchLine.Syntax.TEXT).stream()
         .findFirst();
   }
 

@@ -15,10 +15,10 @@ import dev.flotilla.transfer.file.ScratchFiles;
 import dev.flotilla.transfer.live.CopyTarget;
 import dev.flotilla.transfer.live.DirectReads;
 import dev.flotilla.transfer.live.DirectWrites;
+import dev.flotilla.transfer.live.FlotillaChanges;
+import dev.flotilla.transfer.live.FlotillaSource;
 import dev.flotilla.transfer.live.MigrationHost;
 import dev.flotilla.transfer.live.MigrationReport;
-import dev.flotilla.transfer.live.OwnChanges;
-import dev.flotilla.transfer.live.OwnSource;
 import dev.flotilla.transfer.live.RedisChanges;
 import dev.flotilla.transfer.live.RedisMigration;
 import dev.flotilla.transfer.live.RedisScope;
@@ -123,7 +123,7 @@ final class CutoverTest {
     Host host = new Host();
     RedisScope scope = new RedisScope(null, "", null);
     RedisEndpoint theirs = new RedisEndpoint(RedisAddress.parse("", url), RedisTls.DEFAULT);
-    RedisEndpoint ours = theirs.at("127.0.0.1", rig.port);
+    RedisEndpoint ours = theirs.withHost("127.0.0.1", rig.port);
     CopyTarget into = new CopyTarget(imports ? ours : theirs, 1 << 20, 16, imports);
     try (ExchangeConnection exchange =
             CommandLine.populateCommand(
@@ -136,7 +136,7 @@ final class CutoverTest {
           imports
               ? new ShardCopy(
                   new RedisSource(theirs, scope), new SourceState(theirs.info(), 1), into, host)
-              : new ShardCopy(new OwnSource(ours, scope), OwnSource.STATE, into, host);
+              : new ShardCopy(new FlotillaSource(ours, scope), FlotillaSource.STATE, into, host);
       if (bypassesPort) {
         DirectWrites writes =
             new DirectWrites(report ->
@@ -154,7 +154,7 @@ final class CutoverTest {
           shard,
           imports
               ? new RedisChanges(theirs, scope, false)
-              : new OwnChanges(
+              : new FlotillaChanges(
                   exchange::position, exchange::watch, exchange.watchesExpiry(), scope));
       return migration.run();
     }
@@ -489,7 +489,7 @@ final class CutoverTest {
     }
 
     @Override
-    public void line(String text) {
+    public void printLine(String text) {
       lines.add(text);
       if (text.equals(SHORT)) {
         run(afterStop);
@@ -503,7 +503,7 @@ final class CutoverTest {
     }
 
     @Override
-    public void problem(String text) {
+    public void printProblem(String text) {
       lines.add(text);
       isReady &= !text.contains("so all keys are compared");
     }
@@ -526,7 +526,7 @@ final class CutoverTest {
     public void beginWriting() {}
 
     @Override
-    public BooleanSupplier catchStop() {
+    public BooleanSupplier installStopHandler() {
       return () -> isStopped;
     }
 

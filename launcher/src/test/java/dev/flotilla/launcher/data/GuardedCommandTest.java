@@ -26,8 +26,8 @@ class GuardedCommandTest {
   private final CompletableFuture<Void> lost = new CompletableFuture<>();
   private final StopSignals signals = new StopSignals();
 
-  private GuardedCommand.Held held() {
-    return new GuardedCommand.Held(42, () -> Duration.ofMinutes(1), lost, () -> {});
+  private GuardedCommand.HeldLock held() {
+    return new GuardedCommand.HeldLock(42, () -> Duration.ofMinutes(1), lost, () -> {});
   }
 
   private GuardedCommand shell(String script) {
@@ -92,8 +92,8 @@ class GuardedCommandTest {
   /** Holds something in a process of its own. */
   static final class Holder {
     public static void main(String[] command) throws InterruptedException {
-      GuardedCommand.Held renewed =
-          new GuardedCommand.Held(
+      GuardedCommand.HeldLock renewed =
+          new GuardedCommand.HeldLock(
               1, () -> Duration.ofSeconds(10), new CompletableFuture<>(), () -> {});
       System.exit(new GuardedCommand(List.of(command)).run(renewed, StopSignals.install()));
     }

@@ -3,7 +3,7 @@ package dev.flotilla.launcher.data;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.launcher.certs.CertificateFolder;
+import dev.flotilla.launcher.certs.CertificateDirectory;
 import dev.flotilla.launcher.certs.CertificateNames;
 import dev.flotilla.launcher.cluster.DataDirectory;
 import dev.flotilla.launcher.commands.CommandRun;
@@ -74,7 +74,7 @@ class ImportTlsTest {
     ClusterConfig config =
         new DataDirectory(folder)
             .prepare(new LocalLayout(FreePorts.base(), 1, 1), true, Overrides.none());
-    CertificateFolder.createLocal(config, () -> CertificateNames.all(config));
+    CertificateDirectory.createLocal(config, () -> CertificateNames.all(config));
     CertificateFiles admin = config.security().tls().files(ProcessCredentials.ADMIN);
     int port = config.balancer().etcd().listen().port();
     OneKeyStore store = new OneKeyStore();

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.migration.CopyOptions;
-import dev.flotilla.launcher.migration.OwnRedisPort;
+import dev.flotilla.launcher.migration.FlotillaRedisPort;
 import dev.flotilla.launcher.migration.RedisExport;
 import dev.flotilla.launcher.migration.RedisImport;
 import dev.flotilla.launcher.migration.RedisProcess;
@@ -113,8 +113,8 @@ final class RedisFailoverTest {
     write(promoted, "DEL deleted");
   }
 
-  private OwnRedisPort port() {
-    return new OwnRedisPort("redis://127.0.0.1:" + rig.port, () -> null, null);
+  private FlotillaRedisPort port() {
+    return new FlotillaRedisPort("redis://127.0.0.1:" + rig.port, () -> null, null);
   }
 
   private int importFrom(String url, String option, Supplier<StopSignals> stop)

@@ -14,7 +14,7 @@ import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.launcher.connect.ClientOptions;
 import dev.flotilla.launcher.connect.ExchangeConnection;
 import dev.flotilla.launcher.migration.CopyOptions;
-import dev.flotilla.launcher.migration.OwnRedisPort;
+import dev.flotilla.launcher.migration.FlotillaRedisPort;
 import dev.flotilla.launcher.migration.RedisExport;
 import dev.flotilla.launcher.migration.RedisImport;
 import dev.flotilla.launcher.migration.RedisProcess;
@@ -31,7 +31,7 @@ import dev.flotilla.transfer.CopyReport;
 import dev.flotilla.transfer.cluster.StoreConnection;
 import dev.flotilla.transfer.cluster.StoreSource;
 import dev.flotilla.transfer.file.ScratchFiles;
-import dev.flotilla.transfer.live.OwnChanges;
+import dev.flotilla.transfer.live.FlotillaChanges;
 import dev.flotilla.transfer.rdb.RdbTarget;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -414,7 +414,8 @@ final class RedisRoundTripTest {
       throws Throwable {
     StopSignals signals = new StopSignals();
     CommandRun run = new CommandRun();
-    OwnRedisPort port = new OwnRedisPort("redis://127.0.0.1:" + rig.port, () -> null, null);
+    FlotillaRedisPort port =
+        new FlotillaRedisPort("redis://127.0.0.1:" + rig.port, () -> null, null);
     FutureTask<Integer> copy =
         new FutureTask<>(() -> follower.run(port, run.terminal, () -> signals));
     Thread.ofPlatform().daemon().start(copy);
@@ -432,7 +433,7 @@ final class RedisRoundTripTest {
   }
 
   private interface Follower {
-    int run(OwnRedisPort port, Terminal terminal, Supplier<StopSignals> signals)
+    int run(FlotillaRedisPort port, Terminal terminal, Supplier<StopSignals> signals)
         throws InterruptedException;
   }
 
@@ -447,7 +448,7 @@ final class RedisRoundTripTest {
                   command.run(
                       port,
                       scope ->
-                          new OwnChanges(
+                          new FlotillaChanges(
                               exchange::position, exchange::watch, exchange.watchesExpiry(), scope),
                       terminal,
                       false,
@@ -482,10 +483,11 @@ final class RedisRoundTripTest {
     write(here, "SET a 1");
     RedisExport command =
         CommandLine.populateCommand(new RedisExport(), "--redis", redis.url() + "/0", "--once");
-    OwnRedisPort port = new OwnRedisPort("redis://127.0.0.1:" + rig.port, () -> null, null);
+    FlotillaRedisPort port =
+        new FlotillaRedisPort("redis://127.0.0.1:" + rig.port, () -> null, null);
     CommandRun run = new CommandRun();
     try (ExchangeConnection exchange = exchange()) {
-      OwnChanges.Watches late =
+      FlotillaChanges.Watches late =
           (keys, from, awaited, listener) -> {
             if (!from.equals(awaited)) {
               return exchange.watch(keys, from, awaited, listener);
@@ -496,7 +498,7 @@ final class RedisRoundTripTest {
       assertThat(
               command.run(
                   port,
-                  scope -> new OwnChanges(exchange::position, late, true, scope),
+                  scope -> new FlotillaChanges(exchange::position, late, true, scope),
                   run.terminal,
                   false,
                   StopSignals::new))

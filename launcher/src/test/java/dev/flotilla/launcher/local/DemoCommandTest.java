@@ -9,7 +9,7 @@ class DemoCommandTest {
   @Test
   void theErrorOfItsClusterIsPassedOnOnceWithTheAdvice() {
     CommandFailure failure =
-        DemoCommand.notStarted(
+        DemoCommand.startFailure(
             """
             warning: something else
             {"error":"A port is taken","advice":"Choose another.","exitCode":1}
@@ -21,14 +21,14 @@ class DemoCommandTest {
   @Test
   void aClusterThatNeedsTooLongIsNoMatterOfPorts() {
     CommandFailure failure =
-        DemoCommand.notStarted("{\"error\":\"Not ready\",\"advice\":\"x\",\"exitCode\":5}");
+        DemoCommand.startFailure("{\"error\":\"Not ready\",\"advice\":\"x\",\"exitCode\":5}");
     assertThat(failure.exitCode()).isEqualTo(5);
     assertThat(failure.advice()).contains("processor time").doesNotContain("port");
   }
 
   @Test
   void wordsOfTheJvmAreAnErrorToo() {
-    assertThat(DemoCommand.notStarted("Could not create the Java Virtual Machine.\n").text())
+    assertThat(DemoCommand.startFailure("Could not create the Java Virtual Machine.\n").text())
         .endsWith("did not start: Could not create the Java Virtual Machine.");
   }
 }

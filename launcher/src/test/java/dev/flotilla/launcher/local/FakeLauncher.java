@@ -57,7 +57,7 @@ final class FakeLauncher implements AutoCloseable {
   }
 
   /** It holds every lock while it is alive. */
-  RunningLauncher.Locks locks() {
+  RunningLauncher.LockProbe locks() {
     return directory ->
         process.isAlive() ? Optional.of(Long.toString(process.pid())) : Optional.empty();
   }

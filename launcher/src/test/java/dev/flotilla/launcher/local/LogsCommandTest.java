@@ -151,13 +151,13 @@ class LogsCommandTest {
   @Test
   void anEventIsALineOfWords() {
     assertThat(
-            LogsCommand.auditText(
+            LogsCommand.formatAuditEvent(
                 "{\"at\":\"2026-11-21T14:55:45Z\",\"number\":3,\"node\":\"n2\","
                     + "\"event\":\"leader\",\"group\":\"g1\",\"term\":4,\"leader\":\"n2\","
                     + "\"text\":\"n2 leads g1 (term 4)\"}"))
         .isEqualTo("2026-11-21T14:55:45Z  n2 g1  leader: n2 leads g1 (term 4)");
     assertThat(
-            LogsCommand.auditText(
+            LogsCommand.formatAuditEvent(
                 "{\"at\":\"2026-11-21T14:55:45Z\",\"node\":\"n2\",\"event\":\"started\","
                     + "\"text\":\"the node runs\"}"))
         .isEqualTo("2026-11-21T14:55:45Z  n2  started: the node runs");
@@ -165,9 +165,9 @@ class LogsCommandTest {
 
   @Test
   void whatIsNoEventStaysAsItIs() {
-    assertThat(LogsCommand.auditText("{\"at\":1}")).isEqualTo("{\"at\":1}");
-    assertThat(LogsCommand.auditText("{\"at\":")).isEqualTo("{\"at\":");
-    assertThat(LogsCommand.auditText("")).isEmpty();
+    assertThat(LogsCommand.formatAuditEvent("{\"at\":1}")).isEqualTo("{\"at\":1}");
+    assertThat(LogsCommand.formatAuditEvent("{\"at\":")).isEqualTo("{\"at\":");
+    assertThat(LogsCommand.formatAuditEvent("")).isEmpty();
   }
 
   @Test

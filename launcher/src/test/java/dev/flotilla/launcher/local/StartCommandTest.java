@@ -50,7 +50,8 @@ class StartCommandTest {
     launcher.close();
   }
 
-  private int start(StartCommand.Starter starter, RunningLauncher.Locks locks, String... arguments)
+  private int start(
+      StartCommand.ProcessStarter starter, RunningLauncher.LockProbe locks, String... arguments)
       throws IOException {
     List<String> all = new ArrayList<>(List.of("--data-dir", directory.toString()));
     all.addAll(List.of("--base-port", Integer.toString(basePort)));
@@ -83,7 +84,7 @@ class StartCommandTest {
 
   @Test
   void aBalancerThatAnswersIsNotEnoughWhileUpStillFinalizesAnUpgrade() throws IOException {
-    StartCommand.Starter stillStarting =
+    StartCommand.ProcessStarter stillStarting =
         (command, output) -> {
           Process process = comesUp(command, output);
           Path file = directory.resolve("cluster.json");
@@ -160,7 +161,7 @@ class StartCommandTest {
 
   @Test
   void oneThatEndsFirstIsShownWithItsLastWords() throws IOException {
-    StartCommand.Starter fails =
+    StartCommand.ProcessStarter fails =
         (command, output) -> {
           Files.writeString(output, "error: 2 ports are taken\n");
           launcher.close();
@@ -206,7 +207,7 @@ class StartCommandTest {
   @Test
   void aFileThatWasLeftBehindIsNotTheClusterThatWasStarted() throws IOException {
     FakeLauncher.write(directory, 4_000_000, 1, balancer.address());
-    StartCommand.Starter silent = (command, output) -> launcher.process;
+    StartCommand.ProcessStarter silent = (command, output) -> launcher.process;
     assertThat(start(silent, RunningLauncher::lockHolder)).isEqualTo(ExitCode.NO_QUORUM);
     assertThat(balancer.requests).isEmpty();
   }
@@ -309,7 +310,7 @@ class StartCommandTest {
 
   private int startSecure(Poller poller) throws IOException {
     int port = FreePorts.base();
-    StartCommand.Starter starter =
+    StartCommand.ProcessStarter starter =
         (command, output) -> {
           DataDirectory data = new DataDirectory(directory);
           assertThatCode(() -> data.prepare(new LocalLayout(port, 1, 1), true, Overrides.none()))

@@ -23,7 +23,7 @@ class StopCommandTest {
 
   private final CommandRun run = new CommandRun();
 
-  private int stop(RunningLauncher.Locks locks, Poller poller, String... arguments) {
+  private int stop(RunningLauncher.LockProbe locks, Poller poller, String... arguments) {
     List<String> all = new ArrayList<>(List.of("--data-dir", directory.toString()));
     all.addAll(List.of(arguments));
     return run.run(new StopCommand(run.terminal, locks, poller), all.toArray(String[]::new));
@@ -113,7 +113,7 @@ class StopCommandTest {
       launcher.write(directory, "127.0.0.1:1");
       List<Optional<String>> holders =
           new ArrayList<>(List.of(Optional.of(Long.toString(launcher.process.pid()))));
-      RunningLauncher.Locks locks =
+      RunningLauncher.LockProbe locks =
           folder -> holders.isEmpty() ? Optional.empty() : holders.removeFirst();
       assertThat(stop(locks, launcher.withoutWaiting())).isEqualTo(ExitCode.DONE);
       assertThat(run.out()).startsWith("Stopped");

@@ -34,7 +34,7 @@ class LogSessionTest {
   }
 
   private LogSession session(Predicate<String> wanted) throws IOException {
-    return session(LogSession.LOG, wanted);
+    return session(LogSession.LOG_SUFFIX, wanted);
   }
 
   private LogSession session(String selector, Predicate<String> wanted) throws IOException {
@@ -149,14 +149,14 @@ class LogSessionTest {
     write("n1.log", at(1, "before"));
     LogSession session = session();
     session.tail(10, true);
-    assertThat(session.isMixed()).isFalse();
+    assertThat(session.hasMultipleLogs()).isFalse();
     write("n2.log", at(2, "new"));
     List<LogLine> news = new ArrayList<>();
     for (int i = 0; i < 10; i++) {
       news.addAll(session.poll());
     }
     assertThat(texts(news)).containsExactly("n2: new");
-    assertThat(session.isMixed()).isTrue();
+    assertThat(session.hasMultipleLogs()).isTrue();
   }
 
   @Test
@@ -198,7 +198,7 @@ class LogSessionTest {
       write("n1.log", line);
     }
     Tail tail = session().tail(1_000, false);
-    assertThat(tail.isCut()).isTrue();
+    assertThat(tail.isTruncated()).isTrue();
     assertThat(tail.lines()).hasSizeBetween(30, 39);
   }
 
@@ -208,7 +208,7 @@ class LogSessionTest {
     write("n1.out", at(1, "out"));
     write("n1.1.log", at(1, "old"));
     write("up.out", at(1, "up"));
-    assertThat(LogSession.withEnding(logs, LogSession.LOG).keySet()).containsExactly("n1");
+    assertThat(LogSession.findBySuffix(logs, LogSession.LOG_SUFFIX).keySet()).containsExactly("n1");
     assertThat(texts(session("n1", line -> true).tail(1, false).lines()))
         .containsExactly("n1: log");
     assertThat(texts(session("up", line -> true).tail(1, false).lines())).containsExactly("up: up");
@@ -217,6 +217,6 @@ class LogSessionTest {
     for (String unknown : List.of("n2", "", "../logs/n1")) {
       assertThat(session(unknown, line -> true).isEmpty()).as(unknown).isTrue();
     }
-    assertThat(LogSession.withEnding(temp.resolve("none"), LogSession.LOG)).isEmpty();
+    assertThat(LogSession.findBySuffix(temp.resolve("none"), LogSession.LOG_SUFFIX)).isEmpty();
   }
 }

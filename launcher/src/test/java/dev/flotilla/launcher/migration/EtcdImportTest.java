@@ -246,7 +246,7 @@ class EtcdImportTest {
     follower.follow(POLL);
     back.join();
     long last = put("restart/b", "1");
-    while (follower.copied() < last) {
+    while (follower.copiedRevision() < last) {
       follower.follow(POLL);
     }
     assertThat(copied("restart/")).containsExactly("restart/a=1", "restart/b=1");

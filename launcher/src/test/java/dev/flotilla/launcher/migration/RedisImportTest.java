@@ -14,7 +14,7 @@ import dev.flotilla.system.cluster.ClusterBuilder;
 import dev.flotilla.system.cluster.InJvmCluster;
 import dev.flotilla.testing.FreePorts;
 import dev.flotilla.testing.RespSocket;
-import dev.flotilla.transfer.resp.FieldDeadlines;
+import dev.flotilla.transfer.resp.FieldExpiryReader;
 import dev.flotilla.transfer.resp.RedisAddress;
 import dev.flotilla.transfer.resp.RedisLink;
 import dev.flotilla.transfer.resp.RedisTls;
@@ -249,7 +249,7 @@ final class RedisImportTest {
     write("ACL SETUSER ann on >secret ~* &* +@read +info +select +psubscribe +ping");
     String url = redis.url().replace("//", "//ann:secret@");
     RedisImport command = CommandLine.populateCommand(new RedisImport(), "--redis", url);
-    OwnRedisPort into = new OwnRedisPort("redis://127.0.0.1:" + port, () -> null, null);
+    FlotillaRedisPort into = new FlotillaRedisPort("redis://127.0.0.1:" + port, () -> null, null);
     StopSignals signals = new StopSignals();
     CommandRun run = new CommandRun();
     FutureTask<Integer> copy =
@@ -369,7 +369,7 @@ final class RedisImportTest {
                 RedisAddress.parse("", "redis://127.0.0.1:" + port), RedisTls.DEFAULT, 100)) {
       TargetClock clock = new TargetClock(Reply.NULL, () -> 0, 1);
       List<RespKey> keys =
-          RespKey.open(from, RedisLink.command("events"), clock, FieldDeadlines.IGNORED);
+          RespKey.open(from, RedisLink.command("events"), clock, FieldExpiryReader.IGNORED);
       write("XADD events 2-0 n late");
       assertThat(RespTarget.copy(0, keys, new RespWriter(into, 100, true, clock))).isEmpty();
     }

@@ -356,7 +356,7 @@ final class RedisSourceTest {
     write(source, "CONFIG SET notify-keyspace-events EA", "MSET a 1 b 2");
     RedisImport command = CommandLine.populateCommand(new RedisImport(), "--redis", redis.url());
     CopyOptions prune = CommandLine.populateCommand(new CopyOptions(), "--prune");
-    OwnRedisPort into = new OwnRedisPort("redis://127.0.0.1:" + port, () -> null, null);
+    FlotillaRedisPort into = new FlotillaRedisPort("redis://127.0.0.1:" + port, () -> null, null);
     StopSignals signals = new StopSignals();
     CommandRun run = new CommandRun();
     FutureTask<Integer> copy =

@@ -41,14 +41,14 @@ final class RdbRestoreTest {
       try (RdbValueWriter value =
           new RdbValueWriter(KeyType.STRING, new RdbLimits(100, 100), null)) {
         value.add(new Element.Value(ByteString.copyFromUtf8("value")));
-        file.key(database, ByteString.copyFromUtf8(name), expiresAtMillis, value, null);
+        file.writeKey(database, ByteString.copyFromUtf8(name), expiresAtMillis, value, null);
       }
     };
   }
 
   private static Consumer<RdbFileWriter> library(int result) {
     return file ->
-        file.library(
+        file.writeLibrary(
             ByteString.copyFromUtf8(
                 "#!lua name=lib\nredis.register_function('f', function() return "
                     + result

@@ -216,7 +216,7 @@ final class RecoverCommandTest {
       String why;
       try {
         start(id);
-        why = nodes.get(id).dismissed().get(PATIENCE.toSeconds(), TimeUnit.SECONDS).message();
+        why = nodes.get(id).stopRequested().get(PATIENCE.toSeconds(), TimeUnit.SECONDS).message();
       } catch (ServerException e) {
         why = e.getMessage();
       }

@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-final class BalancerRestartTest implements BalancerRestart.Ports {
+final class BalancerRestartTest implements BalancerRestart.Environment {
   private final Map<String, Long> startedMillis =
       new TreeMap<>(Map.of("b1", 1L, "b2", 1L, "b3", 1L));
   private final List<String> commands = new ArrayList<>();
@@ -53,7 +53,7 @@ final class BalancerRestartTest implements BalancerRestart.Ports {
     Poller poller = new Poller(() -> nowMillis * 1_000_000, millis -> nowMillis += millis);
     BalancerRestart restart =
         new BalancerRestart(template, this, poller, new CommandRun().terminal, options);
-    restart.run(restart.order());
+    restart.run(restart.restartOrder());
   }
 
   @Test

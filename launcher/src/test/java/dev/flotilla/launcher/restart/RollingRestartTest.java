@@ -45,7 +45,7 @@ final class RollingRestartTest implements RestartSteps.Cluster, StateStore {
 
   private long metaBackAtMillis;
   private ClusterState state =
-      FileLayout.genesis(new LocalLayout(8080, 1, 3).config("c", Path.of("/unused"))).state();
+      FileLayout.initialState(new LocalLayout(8080, 1, 3).config("c", Path.of("/unused"))).state();
   private final List<String> steps = new ArrayList<>();
   private final CommandRun output = new CommandRun();
   private final Poller poller =
@@ -65,7 +65,7 @@ final class RollingRestartTest implements RestartSteps.Cluster, StateStore {
     RestartSteps each =
         new RestartSteps(this, poller, output.terminal, Duration.ofMinutes(2), false);
     RollingRestart restart = new RollingRestart(this, each, poller, output.terminal);
-    restart.run(restart.order(List.of(names)), restarter, Duration.ZERO);
+    restart.run(restart.restartOrder(List.of(names)), restarter, Duration.ZERO);
   }
 
   private CommandFailure failure(String... names) {

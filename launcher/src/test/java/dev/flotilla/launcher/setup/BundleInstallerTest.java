@@ -3,7 +3,7 @@ package dev.flotilla.launcher.setup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.flotilla.launcher.certs.CertificateFolder;
+import dev.flotilla.launcher.certs.CertificateDirectory;
 import dev.flotilla.raft.env.NioDisk;
 import dev.flotilla.raft.env.NodeIdentityFile;
 import dev.flotilla.server.config.HostPort;
@@ -141,7 +141,7 @@ final class BundleInstallerTest {
     force(bundle("a", 1));
     assertThatThrownBy(() -> install(bundle("b", 1))).hasMessageContaining("authority");
 
-    new CertificateFolder(operator.resolve("a/tls")).createAuthority("shop", Instant.now());
+    new CertificateDirectory(operator.resolve("a/tls")).createAuthority("shop", Instant.now());
     install(bundle("a", 1));
     assertThat(etc("tls/ca.crt")).hasSameTextualContentAs(operator.resolve("a/tls/ca.crt"));
   }
@@ -150,7 +150,7 @@ final class BundleInstallerTest {
   void anOldBundleDoesNotUndoARevocation() throws Exception {
     for (String holder : List.of("n2", "n3")) {
       MachineBundle old = bundle("a", 1);
-      new CertificateFolder(operator.resolve("a/tls")).revoke(holder, Instant.now());
+      new CertificateDirectory(operator.resolve("a/tls")).revoke(holder, Instant.now());
       install(bundle("a", 1));
       assertThatThrownBy(() -> install(old)).hasMessageContaining("outdated");
     }

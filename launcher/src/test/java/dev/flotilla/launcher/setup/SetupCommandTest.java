@@ -2,7 +2,7 @@ package dev.flotilla.launcher.setup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.launcher.certs.CertificateFolder;
+import dev.flotilla.launcher.certs.CertificateDirectory;
 import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.tls.Pem;
@@ -122,7 +122,7 @@ final class SetupCommandTest {
     assertThat(bundle("10.0.0.1").text("tls/n1.key")).isEqualTo(key);
     assertThat(bundle("10.0.0.33").machine().node().name()).isEqualTo("n3");
     for (String name : List.of("tls/n3.crt", "tls/balancer-b3.crt")) {
-      assertThat(CertificateFolder.addresses(Pem.certificates(folder.resolve(name)).getFirst()))
+      assertThat(CertificateDirectory.addresses(Pem.certificates(folder.resolve(name)).getFirst()))
           .contains("10.0.0.33");
     }
   }

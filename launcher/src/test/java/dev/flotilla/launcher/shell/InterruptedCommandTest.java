@@ -36,7 +36,8 @@ final class InterruptedCommandTest {
   @Test
   void inTheShellItSaysThatTheChangeGoesOn() throws InterruptedException {
     ShellSession session =
-        new ShellSession(CommandTree::only, run.terminal, Map.of("--cluster", balancer.url()));
+        new ShellSession(
+            CommandTree::forCommand, run.terminal, Map.of("--cluster", balancer.url()));
     Thread command = Thread.startVirtualThread(() -> session.run("groups add g4"));
     Awaitility.await().atMost(Duration.ofMinutes(2)).until(() -> run.out().contains("Add g4."));
 

@@ -93,7 +93,8 @@ final class ShellCommandTest {
   }
 
   private ShellSession session() {
-    return new ShellSession(CommandTree::only, run.terminal, Map.of("--cluster", cluster.balancer));
+    return new ShellSession(
+        CommandTree::forCommand, run.terminal, Map.of("--cluster", cluster.balancer));
   }
 
   @Test

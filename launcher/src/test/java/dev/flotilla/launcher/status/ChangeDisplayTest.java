@@ -53,7 +53,7 @@ class ChangeDisplayTest {
             new ChangeResult("Add g4.", flags.dryRun, true, 4_096, 3L << 29, 200, List.of()),
             flags,
             new ClientOptions(),
-            ChangeDisplay::slotsAreSettled,
+            ChangeDisplay::isRebalanced,
             _ -> holds);
   }
 

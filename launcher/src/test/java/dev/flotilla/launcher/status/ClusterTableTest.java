@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 class ClusterTableTest {
   @Test
   void aFullMinuteIsShownWithItsSeconds() {
-    assertThat(ClusterTable.time(Instant.parse("2026-01-01T12:30:00Z").toEpochMilli()))
+    assertThat(ClusterTable.formatTime(Instant.parse("2026-01-01T12:30:00Z").toEpochMilli()))
         .matches("\\d\\d:\\d\\d:00");
   }
 }

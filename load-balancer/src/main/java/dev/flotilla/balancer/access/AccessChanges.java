@@ -42,7 +42,7 @@ public final class AccessChanges {
    * Like {@link #enable}, but first adds a token hash for the user {@code root}, creating that user
    * if necessary.
    */
-  public static UnaryOperator<AccessTable> enableWith(ByteString rootToken) {
+  public static UnaryOperator<AccessTable> enableWithRootToken(ByteString rootTokenHash) {
     return table -> {
       boolean known = findUser(table, AccessRules.ROOT) >= 0;
       AccessTable withRoot =
@@ -50,7 +50,7 @@ public final class AccessChanges {
               ? table
               : table.toBuilder().addUsers(User.newBuilder().setName(AccessRules.ROOT)).build();
       return grantRole(AccessRules.ROOT, AccessRules.ROOT)
-          .andThen(addToken(AccessRules.ROOT, rootToken))
+          .andThen(addToken(AccessRules.ROOT, rootTokenHash))
           .andThen(enable())
           .apply(withRoot);
     };
@@ -65,15 +65,15 @@ public final class AccessChanges {
       require(!added.getName().isEmpty(), Reason.NO_USER_NAME);
       require(findUser(table, added.getName()) < 0, Reason.USER_EXISTS);
       added.getRolesList().forEach(role -> requireRole(table, role));
-      return checked(table.toBuilder().addUsers(added));
+      return buildWithinLimit(table.toBuilder().addUsers(added));
     };
   }
 
   public static UnaryOperator<AccessTable> removeUser(String name) {
     return table -> {
-      int found = existing(findUser(table, name), Reason.NO_SUCH_USER);
-      requireManageable(table, name.equals(AccessRules.ROOT));
-      return table.toBuilder().removeUsers(found).build();
+      int index = requireFound(findUser(table, name), Reason.NO_SUCH_USER);
+      requireRootUnaffected(table, name.equals(AccessRules.ROOT));
+      return table.toBuilder().removeUsers(index).build();
     };
   }
 
@@ -91,7 +91,7 @@ public final class AccessChanges {
   }
 
   /** Revokes all tokens except the newest. */
-  public static UnaryOperator<AccessTable> endOldTokens(String name) {
+  public static UnaryOperator<AccessTable> revokeOldTokens(String name) {
     return changeUser(
         name,
         user -> {
@@ -124,7 +124,7 @@ public final class AccessChanges {
 
   public static UnaryOperator<AccessTable> revokeRole(String name, String role) {
     return table -> {
-      requireManageable(table, name.equals(AccessRules.ROOT) && role.equals(AccessRules.ROOT));
+      requireRootUnaffected(table, name.equals(AccessRules.ROOT) && role.equals(AccessRules.ROOT));
       return changeUser(
               name,
               user -> {
@@ -140,27 +140,27 @@ public final class AccessChanges {
     return table -> {
       require(!name.isEmpty(), Reason.NO_ROLE_NAME);
       require(findRole(table, name) < 0, Reason.ROLE_EXISTS);
-      return checked(table.toBuilder().addRoles(Role.newBuilder().setName(name)));
+      return buildWithinLimit(table.toBuilder().addRoles(Role.newBuilder().setName(name)));
     };
   }
 
   /** Creates the role, or adds its permissions to an existing role of the same name. */
-  public static UnaryOperator<AccessTable> extendRole(Role more) {
+  public static UnaryOperator<AccessTable> extendRole(Role additions) {
     return table -> {
-      require(!more.getName().isEmpty(), Reason.NO_ROLE_NAME);
-      int found = findRole(table, more.getName());
-      if (found < 0) {
-        return checked(table.toBuilder().addRoles(more));
+      require(!additions.getName().isEmpty(), Reason.NO_ROLE_NAME);
+      int index = findRole(table, additions.getName());
+      if (index < 0) {
+        return buildWithinLimit(table.toBuilder().addRoles(additions));
       }
       AccessTable.Builder next = table.toBuilder();
-      Role.Builder role = next.getRolesBuilder(found);
-      more.getGrantsList().stream()
+      Role.Builder role = next.getRolesBuilder(index);
+      additions.getGrantsList().stream()
           .filter(grant -> !role.getGrantsList().contains(grant))
           .forEach(role::addGrants);
-      if (more.getLevel() != Level.LEVEL_UNSPECIFIED) {
-        role.setLevel(more.getLevel());
+      if (additions.getLevel() != Level.LEVEL_UNSPECIFIED) {
+        role.setLevel(additions.getLevel());
       }
-      return checked(next);
+      return buildWithinLimit(next);
     };
   }
 
@@ -175,13 +175,13 @@ public final class AccessChanges {
   /** Deletes the role and revokes it from all users. */
   public static UnaryOperator<AccessTable> removeRole(String name) {
     return table -> {
-      int found = existing(findRole(table, name), Reason.NO_SUCH_ROLE);
-      requireManageable(table, name.equals(AccessRules.ROOT));
-      AccessTable.Builder next = table.toBuilder().removeRoles(found);
+      int index = requireFound(findRole(table, name), Reason.NO_SUCH_ROLE);
+      requireRootUnaffected(table, name.equals(AccessRules.ROOT));
+      AccessTable.Builder next = table.toBuilder().removeRoles(index);
       for (User.Builder user : next.getUsersBuilderList()) {
-        List<String> left =
+        List<String> remaining =
             user.getRolesList().stream().filter(role -> !role.equals(name)).toList();
-        user.clearRoles().addAllRoles(left);
+        user.clearRoles().addAllRoles(remaining);
       }
       return next.build();
     };
@@ -192,7 +192,7 @@ public final class AccessChanges {
     return changeRole(
         role,
         changed -> {
-          List<KeyGrant> others = without(changed, grant.getKey(), grant.getRangeEnd());
+          List<KeyGrant> others = grantsExcept(changed, grant.getKey(), grant.getRangeEnd());
           changed.clearGrants().addAllGrants(others).addGrants(grant);
         });
   }
@@ -202,13 +202,14 @@ public final class AccessChanges {
     return changeRole(
         role,
         changed -> {
-          List<KeyGrant> others = without(changed, key, rangeEnd);
+          List<KeyGrant> others = grantsExcept(changed, key, rangeEnd);
           require(others.size() < changed.getGrantsCount(), Reason.PERMISSION_NOT_GRANTED);
           changed.clearGrants().addAllGrants(others);
         });
   }
 
-  private static List<KeyGrant> without(Role.Builder role, ByteString key, ByteString rangeEnd) {
+  private static List<KeyGrant> grantsExcept(
+      Role.Builder role, ByteString key, ByteString rangeEnd) {
     return role.getGrantsList().stream()
         .filter(grant -> !grant.getKey().equals(key) || !grant.getRangeEnd().equals(rangeEnd))
         .toList();
@@ -216,32 +217,32 @@ public final class AccessChanges {
 
   private static UnaryOperator<AccessTable> changeUser(String name, Consumer<User.Builder> change) {
     return table -> {
-      int found = existing(findUser(table, name), Reason.NO_SUCH_USER);
+      int index = requireFound(findUser(table, name), Reason.NO_SUCH_USER);
       AccessTable.Builder next = table.toBuilder();
-      change.accept(next.getUsersBuilder(found));
-      return checked(next);
+      change.accept(next.getUsersBuilder(index));
+      return buildWithinLimit(next);
     };
   }
 
   private static UnaryOperator<AccessTable> changeRole(String name, Consumer<Role.Builder> change) {
     return table -> {
-      int found = existing(findRole(table, name), Reason.NO_SUCH_ROLE);
+      int index = requireFound(findRole(table, name), Reason.NO_SUCH_ROLE);
       AccessTable.Builder next = table.toBuilder();
-      change.accept(next.getRolesBuilder(found));
-      return checked(next);
+      change.accept(next.getRolesBuilder(index));
+      return buildWithinLimit(next);
     };
   }
 
   public static User user(AccessTable table, String name, Reason missing) {
-    return table.getUsers(existing(findUser(table, name), missing));
+    return table.getUsers(requireFound(findUser(table, name), missing));
   }
 
   public static Role role(AccessTable table, String name) {
-    int found = existing(findRole(table, name), Reason.NO_SUCH_ROLE);
-    return table.getRoles(found);
+    int index = requireFound(findRole(table, name), Reason.NO_SUCH_ROLE);
+    return table.getRoles(index);
   }
 
-  private static int existing(int index, Reason missing) {
+  private static int requireFound(int index, Reason missing) {
     require(index >= 0, missing);
     return index;
   }
@@ -258,17 +259,17 @@ public final class AccessChanges {
     require(name.equals(AccessRules.ROOT) || findRole(table, name) >= 0, Reason.NO_SUCH_ROLE);
   }
 
-  private static void requireManageable(AccessTable table, boolean concernsRoot) {
-    require(!table.getEnabled() || !concernsRoot, Reason.NEEDED_FOR_MANAGEMENT);
+  private static void requireRootUnaffected(AccessTable table, boolean affectsRoot) {
+    require(!table.getEnabled() || !affectsRoot, Reason.NEEDED_FOR_MANAGEMENT);
   }
 
-  private static void require(boolean holds, Reason otherwise) {
-    if (!holds) {
-      throw new AccessChangeException(otherwise);
+  private static void require(boolean condition, Reason reason) {
+    if (!condition) {
+      throw new AccessChangeException(reason);
     }
   }
 
-  private static AccessTable checked(AccessTable.Builder next) {
+  private static AccessTable buildWithinLimit(AccessTable.Builder next) {
     AccessTable table = next.build();
     require(table.getSerializedSize() <= MAX_BYTES, Reason.TOO_MANY);
     return table;

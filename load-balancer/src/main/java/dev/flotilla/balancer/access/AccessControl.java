@@ -21,21 +21,21 @@ import org.jspecify.annotations.Nullable;
 public final class AccessControl {
   private static final String BEARER = "Bearer ";
   private static final String BASIC = "Basic ";
-  private static final int MAX_WAITING_PASSWORDS = 64;
+  private static final int HASH_QUEUE_CAPACITY = 64;
 
   private final AccessSource source;
   private final @Nullable JwtVerifier jwt;
   private final SecureRandom random = new SecureRandom();
-  private final Sessions sessions = new Sessions(System::currentTimeMillis);
+  private final SessionTokens sessions = new SessionTokens(System::currentTimeMillis);
 
   /** Hashes passwords on a single thread, so that a brute-force attack uses at most one CPU. */
-  private final Executor hashing =
+  private final Executor hashExecutor =
       new ThreadPoolExecutor(
           0,
           1,
           1,
           TimeUnit.SECONDS,
-          new LinkedBlockingQueue<>(MAX_WAITING_PASSWORDS),
+          new LinkedBlockingQueue<>(HASH_QUEUE_CAPACITY),
           Thread.ofPlatform().name("passwords").daemon().factory());
 
   /**
@@ -71,7 +71,7 @@ public final class AccessControl {
 
   private <T> CompletableFuture<T> onHashingThread(Supplier<T> work) {
     try {
-      return CompletableFuture.supplyAsync(work, hashing);
+      return CompletableFuture.supplyAsync(work, hashExecutor);
     } catch (RejectedExecutionException e) {
       return CompletableFuture.failedFuture(e);
     }
@@ -83,20 +83,22 @@ public final class AccessControl {
    * queue is full, as with {@link #hash}.
    */
   public CompletableFuture<Optional<String>> logIn(String name, String password) {
-    CompletableFuture<Void> keys = awaitKeys(password);
-    return keys == null
-        ? logInNow(name, password)
-        : keys.thenCompose(_ -> logInNow(name, password));
+    CompletableFuture<Void> keyRefresh = awaitKeys(password);
+    return keyRefresh == null
+        ? checkLogin(name, password)
+        : keyRefresh.thenCompose(_ -> checkLogin(name, password));
   }
 
-  private CompletableFuture<Optional<String>> logInNow(String name, String password) {
-    if (identifyToken(rules(), password).filter(who -> who.user().equals(name)).isPresent()) {
+  private CompletableFuture<Optional<String>> checkLogin(String name, String password) {
+    if (identifyToken(rules(), password)
+        .filter(principal -> principal.user().equals(name))
+        .isPresent()) {
       return CompletableFuture.completedFuture(Optional.of(password));
     }
     User user = rules().user(name).orElse(User.getDefaultInstance());
     return onHashingThread(() ->
         !password.isEmpty() && Passwords.matches(password, user.getPassword())
-            ? Optional.of(sessions.begin(user))
+            ? Optional.of(sessions.issue(user))
             : Optional.empty());
   }
 
@@ -132,7 +134,7 @@ public final class AccessControl {
   }
 
   private Optional<Principal> identifyToken(AccessRules rules, String token) {
-    return token.startsWith(Sessions.PREFIX)
+    return token.startsWith(SessionTokens.PREFIX)
         ? sessions.identify(rules, token)
         : rules
             .identify(token)

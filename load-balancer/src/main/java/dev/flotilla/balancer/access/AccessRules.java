@@ -25,16 +25,16 @@ public final class AccessRules {
    * The built-in role of client certificates, which grants access to all keys at the privilege
    * level {@code USER}.
    */
-  public static final String EVERY_KEY = "certificate:client";
+  public static final String CLIENT_ROLE = "certificate:client";
 
   /** The role of monitoring certificates. */
-  public static final String MONITOR = "certificate:monitor";
+  public static final String MONITOR_ROLE = "certificate:monitor";
 
   /** The rules that apply while authentication is disabled, which permit everything. */
   public static final AccessRules OPEN = new AccessRules(AccessTable.getDefaultInstance());
 
   /** The placeholder that applies until the rules are loaded, which permits nothing. */
-  public static final AccessRules UNKNOWN =
+  public static final AccessRules NOT_LOADED =
       new AccessRules(AccessTable.newBuilder().setEnabled(true).build());
 
   private final AccessTable table;
@@ -47,7 +47,7 @@ public final class AccessRules {
     this.table = table;
     table.getRolesList().forEach(role -> roles.put(role.getName(), role));
     roles.put(
-        EVERY_KEY,
+        CLIENT_ROLE,
         Role.newBuilder()
             .addGrants(
                 KeyGrant.newBuilder()
@@ -56,13 +56,14 @@ public final class AccessRules {
                     .setWrite(true))
             .build());
     roles.put(
-        MONITOR,
+        MONITOR_ROLE,
         Role.newBuilder().setLevel(dev.flotilla.proto.access.v1.Level.LEVEL_OBSERVE).build());
     for (User user : table.getUsersList()) {
       users.put(user.getName(), user);
       user.getTokenHashesList().forEach(hash -> byTokenHash.put(hash, user));
       permissions.put(
-          user.getName(), of(Set.copyOf(user.getRolesList()), user.getOperationsPerSecond()));
+          user.getName(),
+          permissionsOfRoles(Set.copyOf(user.getRolesList()), user.getOperationsPerSecond()));
     }
   }
 
@@ -71,8 +72,8 @@ public final class AccessRules {
     return !table.getEnabled();
   }
 
-  public boolean isKnown() {
-    return this != UNKNOWN;
+  public boolean isLoaded() {
+    return this != NOT_LOADED;
   }
 
   public AccessTable table() {
@@ -105,14 +106,14 @@ public final class AccessRules {
     // Explicit roles take precedence: a certificate's name may match an unrelated user.
     return principal.roles().isEmpty()
         ? permissions.getOrDefault(principal.user(), Permissions.NONE)
-        : of(principal.roles(), principal.operationsPerSecond());
+        : permissionsOfRoles(principal.roles(), principal.operationsPerSecond());
   }
 
   /**
    * Combines the permissions of the named roles. If any role denies mass deletion (flushes, prefix
    * and range deletes), the denial overrides all grants, including those of an admin.
    */
-  private Permissions of(Set<String> names, int operationsPerSecond) {
+  private Permissions permissionsOfRoles(Set<String> names, int operationsPerSecond) {
     Permissions granted = grantedBy(names, operationsPerSecond);
     boolean denied =
         names.stream()
@@ -125,7 +126,7 @@ public final class AccessRules {
     if (names.contains(ROOT)) {
       return Permissions.ALL;
     }
-    Level level = Level.USER;
+    Privilege level = Privilege.USER;
     List<KeyInterval> readable = new ArrayList<>();
     List<KeyInterval> writable = new ArrayList<>();
     for (String name : names) {
@@ -133,8 +134,8 @@ public final class AccessRules {
       if (role == null) {
         continue; // The role has been removed.
       }
-      Level given = level(role);
-      level = given.includes(level) ? given : level;
+      Privilege roleLevel = level(role);
+      level = roleLevel.includes(level) ? roleLevel : level;
       for (KeyGrant grant : role.getGrantsList()) {
         KeyInterval keys = KeyInterval.of(grant.getKey(), grant.getRangeEnd());
         if (grant.getRead()) {
@@ -145,17 +146,17 @@ public final class AccessRules {
         }
       }
     }
-    return level == Level.ADMIN
+    return level == Privilege.ADMIN
         ? Permissions.ALL
         : new Permissions(level, new KeySet(readable), new KeySet(writable), operationsPerSecond);
   }
 
-  private static Level level(Role role) {
+  private static Privilege level(Role role) {
     return switch (role.getLevel()) {
-      case LEVEL_UNSPECIFIED, UNRECOGNIZED -> Level.USER;
-      case LEVEL_OBSERVE -> Level.OBSERVE;
-      case LEVEL_OPERATE -> Level.OPERATE;
-      case LEVEL_ADMIN -> Level.ADMIN;
+      case LEVEL_UNSPECIFIED, UNRECOGNIZED -> Privilege.USER;
+      case LEVEL_OBSERVE -> Privilege.OBSERVE;
+      case LEVEL_OPERATE -> Privilege.OPERATE;
+      case LEVEL_ADMIN -> Privilege.ADMIN;
     };
   }
 }

@@ -27,7 +27,7 @@ public final class ClusterAccess implements AccessSource, AutoCloseable {
   private final MetaFollower follower;
 
   // The rules and their revision are written only while synchronized on this object.
-  private volatile AccessRules rules = AccessRules.UNKNOWN;
+  private volatile AccessRules rules = AccessRules.NOT_LOADED;
   private long revision = -1;
 
   private final AtomicBoolean confirming = new AtomicBoolean();
@@ -35,7 +35,7 @@ public final class ClusterAccess implements AccessSource, AutoCloseable {
 
   public ClusterAccess(MetaStore meta) {
     this.meta = meta;
-    this.follower = meta.follow(KEY, this::adopt);
+    this.follower = meta.follow(KEY, this::updateRules);
   }
 
   @Override
@@ -43,12 +43,12 @@ public final class ClusterAccess implements AccessSource, AutoCloseable {
     return rules;
   }
 
-  private void adopt(MetaCopy copy) {
+  private void updateRules(MetaCopy copy) {
     Optional<MetaCopy.Entry> entry = Optional.ofNullable(copy.entries().get(KEY));
-    if (rules.isKnown() || parse(entry).getEnabled()) {
-      adopt(entry);
+    if (rules.isLoaded() || parse(entry).getEnabled()) {
+      updateRules(entry);
     } else if (!confirming.getAndSet(true)) {
-      confirm();
+      confirmDisabled();
     }
   }
 
@@ -56,25 +56,25 @@ public final class ClusterAccess implements AccessSource, AutoCloseable {
    * Confirms with a linearizable read that authentication is disabled. The watch's first result may
    * come from a stale replica, for example after a power failure, and must not grant open access.
    */
-  private void confirm() {
+  private void confirmDisabled() {
     if (!closed) {
       var _ =
           meta.get(KEY)
-              .thenAccept(this::adopt)
+              .thenAccept(this::updateRules)
               .exceptionally(failure -> {
-                meta.retryLater(this::confirm);
+                meta.retryLater(this::confirmDisabled);
                 return null;
               });
     }
   }
 
-  private void adopt(Optional<MetaCopy.Entry> entry) {
-    adopt(parse(entry), entry.map(MetaCopy.Entry::revision).orElse(0L));
+  private void updateRules(Optional<MetaCopy.Entry> entry) {
+    updateRules(parse(entry), entry.map(MetaCopy.Entry::revision).orElse(0L));
   }
 
-  private synchronized void adopt(AccessTable table, long at) {
-    if (at > revision) {
-      revision = at;
+  private synchronized void updateRules(AccessTable table, long newRevision) {
+    if (newRevision > revision) {
+      revision = newRevision;
       rules =
           table.equals(AccessTable.getDefaultInstance())
               ? AccessRules.OPEN
@@ -92,12 +92,12 @@ public final class ClusterAccess implements AccessSource, AutoCloseable {
     return meta.get(KEY)
         .thenCompose(before -> {
           AccessTable next = change.apply(parse(before));
-          long seen = before.map(MetaCopy.Entry::revision).orElse(0L);
+          long readRevision = before.map(MetaCopy.Entry::revision).orElse(0L);
           return meta.commit(
-                  new MetaTransaction().ifRevision(KEY, seen).put(KEY, next.toByteString()))
-              .thenCompose(written -> {
-                if (written.isPresent()) {
-                  adopt(next, written.getAsLong());
+                  new MetaTransaction().ifRevision(KEY, readRevision).put(KEY, next.toByteString()))
+              .thenCompose(committedRevision -> {
+                if (committedRevision.isPresent()) {
+                  updateRules(next, committedRevision.getAsLong());
                   return CompletableFuture.completedFuture(next);
                 }
                 return attemptsLeft > 1

@@ -27,14 +27,14 @@ public final class JwtKeys implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(JwtKeys.class);
   private static final Duration FILE_INTERVAL = Duration.ofSeconds(1);
   private static final Duration URL_INTERVAL = Duration.ofSeconds(30);
-  private static final Duration PAUSE_ON_DEMAND = Duration.ofSeconds(1);
+  private static final Duration ON_DEMAND_COOLDOWN = Duration.ofSeconds(1);
   private static final int TIMEOUT_MILLIS = 5_000;
   private static final int MAX_BYTES = 1 << 20;
 
   private final URI source;
-  private final ScheduledExecutorService reader =
+  private final ScheduledExecutorService executor =
       Executors.newSingleThreadScheduledExecutor(Thread.ofVirtual().name("jwt-keys").factory());
-  private final PeriodicTask reading = Tasks.PROCESS.named("jwt-keys");
+  private final PeriodicTask refreshTask = Tasks.PROCESS.named("jwt-keys");
   private volatile JWKSet keys = new JWKSet();
   private boolean failing;
 
@@ -42,11 +42,11 @@ public final class JwtKeys implements AutoCloseable {
    * The future of the on-demand refresh that has been requested but has not started, or null if
    * there is none.
    */
-  private final AtomicReference<@Nullable CompletableFuture<Void>> nextRead =
+  private final AtomicReference<@Nullable CompletableFuture<Void>> pendingRefresh =
       new AtomicReference<>();
 
   /** Completes when the rate limit allows the next on-demand refresh. */
-  private volatile CompletableFuture<?> pause = CompletableFuture.completedFuture(null);
+  private volatile CompletableFuture<?> cooldown = CompletableFuture.completedFuture(null);
 
   private JwtKeys(URI source) {
     this.source = source;
@@ -57,17 +57,17 @@ public final class JwtKeys implements AutoCloseable {
    *
    * @throws IOException if the source is a file that is missing or contains no JWK set
    */
-  public static JwtKeys follow(URI source) throws IOException {
-    JwtKeys followed = new JwtKeys(source);
+  public static JwtKeys start(URI source) throws IOException {
+    JwtKeys jwtKeys = new JwtKeys(source);
     boolean isFile = "file".equals(source.getScheme());
     if (isFile) {
-      followed.keys = followed.read();
+      jwtKeys.keys = jwtKeys.read();
     } else {
-      followed.refresh();
+      jwtKeys.refresh();
     }
     Duration interval = isFile ? FILE_INTERVAL : URL_INTERVAL;
-    followed.reading.repeat(followed.reader, interval, interval, followed::refreshOrFail);
-    return followed;
+    jwtKeys.refreshTask.repeat(jwtKeys.executor, interval, interval, jwtKeys::refreshOrFail);
+    return jwtKeys;
   }
 
   JWKSet current() {
@@ -79,21 +79,21 @@ public final class JwtKeys implements AutoCloseable {
    * after this call or on timeout. Rate-limited callers wait instead of being rejected, so forged
    * tokens cannot lock out a valid token.
    */
-  CompletableFuture<Void> refreshSoon() {
-    CompletableFuture<Void> mine = new CompletableFuture<>();
-    CompletableFuture<Void> asked = nextRead.compareAndExchange(null, mine);
-    if (asked != null) {
-      return asked;
+  CompletableFuture<Void> requestRefresh() {
+    CompletableFuture<Void> created = new CompletableFuture<>();
+    CompletableFuture<Void> existing = pendingRefresh.compareAndExchange(null, created);
+    if (existing != null) {
+      return existing;
     }
-    var _ = pause.thenRunAsync(() -> refreshOnDemand(mine), reader);
-    return mine.completeOnTimeout(null, TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+    var _ = cooldown.thenRunAsync(() -> refreshOnDemand(created), executor);
+    return created.completeOnTimeout(null, TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
   }
 
   private void refreshOnDemand(CompletableFuture<Void> done) {
-    pause =
+    cooldown =
         new CompletableFuture<Void>()
-            .completeOnTimeout(null, PAUSE_ON_DEMAND.toMillis(), TimeUnit.MILLISECONDS);
-    nextRead.set(null);
+            .completeOnTimeout(null, ON_DEMAND_COOLDOWN.toMillis(), TimeUnit.MILLISECONDS);
+    pendingRefresh.set(null);
     refresh();
     done.complete(null);
   }
@@ -134,7 +134,7 @@ public final class JwtKeys implements AutoCloseable {
 
   @Override
   public void close() {
-    reading.close();
-    reader.shutdown();
+    refreshTask.close();
+    executor.shutdown();
   }
 }

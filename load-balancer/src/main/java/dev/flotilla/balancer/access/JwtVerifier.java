@@ -42,13 +42,13 @@ public final class JwtVerifier {
    * same name.
    */
   private static final Set<String> BUILT_IN_ROLES =
-      Set.of(AccessRules.ROOT, AccessRules.EVERY_KEY, AccessRules.MONITOR);
+      Set.of(AccessRules.ROOT, AccessRules.CLIENT_ROLE, AccessRules.MONITOR_ROLE);
 
   /**
    * Matches the names of claims whose value is a space-separated list (RFC 8693, section 4.2).
    * Other claims are not split, because a group called "shop admin" must not grant the role admin.
    */
-  private static final Pattern SCOPES = Pattern.compile("(.*[./])?(scope|scopes|scp)");
+  private static final Pattern SCOPE_CLAIM = Pattern.compile("(.*[./])?(scope|scopes|scp)");
 
   /** How far the issuer's clock may be ahead. */
   private static final Duration CLOCK_SKEW = Duration.ofMinutes(1);
@@ -82,15 +82,15 @@ public final class JwtVerifier {
    * token expires or its signing key is withdrawn.
    */
   Optional<Principal> identify(String token) {
-    Principal known = verified.getIfPresent(token);
-    if (known != null && known.isValid()) {
-      return Optional.of(known);
+    Principal cached = verified.getIfPresent(token);
+    if (cached != null && cached.isValid()) {
+      return Optional.of(cached);
     }
     try {
       Principal principal = verify(token);
       verified.put(token, principal);
       return Optional.of(principal);
-    } catch (Invalid e) {
+    } catch (InvalidTokenException e) {
       if (warnings.isDue()) {
         LOG.warn("event=jwt-refused {}", e.getMessage());
       }
@@ -112,23 +112,23 @@ public final class JwtVerifier {
     try {
       verified.put(token, verify(token));
       return null;
-    } catch (Invalid e) {
-      return e instanceof UnknownKey ? keys.refreshSoon() : null;
+    } catch (InvalidTokenException e) {
+      return e instanceof UnknownKeyException ? keys.requestRefresh() : null;
     }
   }
 
-  private Principal verify(String token) throws Invalid {
+  private Principal verify(String token) throws InvalidTokenException {
     require(token.length() <= MAX_TOKEN_CHARS, "the token is too long");
     try {
       SignedJWT jwt = SignedJWT.parse(token);
       return principal(jwt, jwt.getJWTClaimsSet());
     } catch (ParseException | JOSEException | RuntimeException e) {
       // The cause is dropped, because its message may contain the token.
-      throw new Invalid("the token is not a signed JWT");
+      throw new InvalidTokenException("the token is not a signed JWT");
     }
   }
 
-  private JWK signingKey(SignedJWT jwt) throws JOSEException, Invalid {
+  private JWK signingKey(SignedJWT jwt) throws JOSEException, InvalidTokenException {
     // With a symmetric algorithm, anybody could sign with the public key.
     JWSAlgorithm algorithm = jwt.getHeader().getAlgorithm();
     require(
@@ -141,10 +141,11 @@ public final class JwtVerifier {
         return key;
       }
     }
-    throw new UnknownKey();
+    throw new UnknownKeyException();
   }
 
-  private Principal principal(SignedJWT jwt, JWTClaimsSet claims) throws JOSEException, Invalid {
+  private Principal principal(SignedJWT jwt, JWTClaimsSet claims)
+      throws JOSEException, InvalidTokenException {
     require(options.issuer().equals(claims.getIssuer()), "expected iss " + options.issuer());
     require(
         claims.getAudience().contains(options.audience()), "expected aud " + options.audience());
@@ -153,9 +154,9 @@ public final class JwtVerifier {
         subject != null && subject.matches("\\P{Cntrl}{1,255}"),
         "expected sub with 1 to 255 characters");
     require(claims.getExpirationTime() != null, "expected exp");
-    Instant end = claims.getExpirationTime().toInstant();
+    Instant expiry = claims.getExpirationTime().toInstant();
     Instant now = clock.instant();
-    require(now.isBefore(end), "the token has expired");
+    require(now.isBefore(expiry), "the token has expired");
     require(
         claims.getNotBeforeTime() == null
             || claims.getNotBeforeTime().toInstant().isBefore(now.plus(CLOCK_SKEW)),
@@ -168,7 +169,7 @@ public final class JwtVerifier {
         USER_PREFIX + subject,
         roles,
         ByteString.EMPTY,
-        () -> clock.instant().isBefore(end) && keys.current().getKeys().contains(key),
+        () -> clock.instant().isBefore(expiry) && keys.current().getKeys().contains(key),
         options.operationsPerSecond());
   }
 
@@ -190,7 +191,7 @@ public final class JwtVerifier {
         switch (claim) {
           case null -> List.of();
           case List<?> list -> list;
-          case String text when SCOPES.matcher(options.rolesClaim()).matches() ->
+          case String text when SCOPE_CLAIM.matcher(options.rolesClaim()).matches() ->
               List.of(text.strip().split("\\s+"));
           default -> List.of(claim);
         };
@@ -201,20 +202,20 @@ public final class JwtVerifier {
         .collect(Collectors.toSet());
   }
 
-  private static void require(boolean holds, String problem) throws Invalid {
-    if (!holds) {
-      throw new Invalid(problem);
+  private static void require(boolean condition, String problem) throws InvalidTokenException {
+    if (!condition) {
+      throw new InvalidTokenException(problem);
     }
   }
 
-  private static class Invalid extends Exception {
-    Invalid(String problem) {
+  private static class InvalidTokenException extends Exception {
+    InvalidTokenException(String problem) {
       super(problem, null, false, false);
     }
   }
 
-  private static final class UnknownKey extends Invalid {
-    UnknownKey() {
+  private static final class UnknownKeyException extends InvalidTokenException {
+    UnknownKeyException() {
       super("none of the issuer's keys has signed the token");
     }
   }

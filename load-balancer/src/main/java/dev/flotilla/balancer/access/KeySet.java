@@ -19,9 +19,9 @@ final class KeySet {
   /** The disjoint intervals, indexed by start key. */
   private final TreeMap<ByteString, KeyInterval> intervals = new TreeMap<>(RangeOrder.BYTES);
 
-  KeySet(Collection<KeyInterval> parts) {
-    parts.stream()
-        .filter(part -> !part.isEmpty())
+  KeySet(Collection<KeyInterval> ranges) {
+    ranges.stream()
+        .filter(range -> !range.isEmpty())
         .map(KeySet::normaliseStart)
         .sorted()
         .forEach(this::append);
@@ -51,18 +51,18 @@ final class KeySet {
     return List.copyOf(intervals.values());
   }
 
-  boolean containsAll(KeyInterval wanted) {
+  boolean containsAll(KeyInterval range) {
     if (this == ALL) {
       return true; // A fast path, because this check runs for every event of every watch.
     }
-    Map.Entry<ByteString, KeyInterval> from = intervals.floorEntry(wanted.start());
-    return from != null
-        && from.getValue().contains(wanted.start())
-        && KeyInterval.compareEnds(wanted.end(), from.getValue().end()) <= 0;
+    Map.Entry<ByteString, KeyInterval> floor = intervals.floorEntry(range.start());
+    return floor != null
+        && floor.getValue().contains(range.start())
+        && KeyInterval.compareEnds(range.end(), floor.getValue().end()) <= 0;
   }
 
   boolean contains(ByteString key) {
-    Map.Entry<ByteString, KeyInterval> from = intervals.floorEntry(key);
-    return from != null && from.getValue().isBeforeEnd(key);
+    Map.Entry<ByteString, KeyInterval> floor = intervals.floorEntry(key);
+    return floor != null && floor.getValue().isBeforeEnd(key);
   }
 }

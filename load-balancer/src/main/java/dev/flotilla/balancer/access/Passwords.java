@@ -45,8 +45,8 @@ public final class Passwords {
   static boolean matches(String password, PasswordHash stored) {
     boolean exists = stored.getIterations() > 0;
     byte[] salt = exists ? stored.getSalt().toByteArray() : new byte[SALT_BYTES];
-    byte[] found = derive(password, salt, exists ? stored.getIterations() : ITERATIONS);
-    return MessageDigest.isEqual(found, stored.getHash().toByteArray());
+    byte[] actual = derive(password, salt, exists ? stored.getIterations() : ITERATIONS);
+    return MessageDigest.isEqual(actual, stored.getHash().toByteArray());
   }
 
   private static byte[] derive(String password, byte[] salt, int iterations) {

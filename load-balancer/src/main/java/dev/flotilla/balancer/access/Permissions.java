@@ -7,26 +7,27 @@ import java.util.List;
 /** A caller's privilege level, key permissions and rate limit. Instances are immutable. */
 public final class Permissions {
   /** The permissions of an unauthenticated caller. */
-  public static final Permissions NONE = new Permissions(Level.ANYONE, KeySet.NONE, KeySet.NONE, 0);
+  public static final Permissions NONE =
+      new Permissions(Privilege.ANYONE, KeySet.NONE, KeySet.NONE, 0);
 
-  public static final Permissions ALL = new Permissions(Level.ADMIN, KeySet.ALL, KeySet.ALL, 0);
+  public static final Permissions ALL = new Permissions(Privilege.ADMIN, KeySet.ALL, KeySet.ALL, 0);
 
   /** Permits access to all keys and to the cluster's status, but no administration. */
   public static final Permissions NON_ADMIN =
-      new Permissions(Level.OBSERVE, KeySet.ALL, KeySet.ALL, 0);
+      new Permissions(Privilege.OBSERVE, KeySet.ALL, KeySet.ALL, 0);
 
-  private final Level level;
+  private final Privilege level;
   private final KeySet readable;
   private final KeySet writable;
   private final int operationsPerSecond;
   private final boolean mayMassDelete;
 
-  Permissions(Level level, KeySet readable, KeySet writable, int operationsPerSecond) {
+  Permissions(Privilege level, KeySet readable, KeySet writable, int operationsPerSecond) {
     this(level, readable, writable, operationsPerSecond, true);
   }
 
   private Permissions(
-      Level level,
+      Privilege level,
       KeySet readable,
       KeySet writable,
       int operationsPerSecond,
@@ -42,7 +43,7 @@ public final class Permissions {
     return new Permissions(level, readable, writable, operationsPerSecond, false);
   }
 
-  public Level level() {
+  public Privilege level() {
     return level;
   }
 
@@ -56,7 +57,7 @@ public final class Permissions {
     return writable.intervals();
   }
 
-  public boolean includes(Level needed) {
+  public boolean includes(Privilege needed) {
     return level.includes(needed);
   }
 

@@ -20,7 +20,7 @@ public record Principal(
     ByteString credential,
     BooleanSupplier validity,
     int operationsPerSecond) {
-  private static final BooleanSupplier ALWAYS = () -> true;
+  private static final BooleanSupplier ALWAYS_VALID = () -> true;
 
   public Principal {
     roles = Set.copyOf(roles);
@@ -34,7 +34,7 @@ public record Principal(
 
   /** Creates a principal that does not expire. */
   public Principal(String user, Set<String> roles, ByteString credential) {
-    this(user, roles, credential, ALWAYS);
+    this(user, roles, credential, ALWAYS_VALID);
   }
 
   public boolean isValid() {

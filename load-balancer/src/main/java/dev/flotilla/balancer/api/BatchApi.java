@@ -1,8 +1,8 @@
 package dev.flotilla.balancer.api;
 
+import dev.flotilla.balancer.admission.Permit;
 import dev.flotilla.balancer.calls.CallHeaders;
 import dev.flotilla.balancer.calls.KvCalls;
-import dev.flotilla.balancer.gate.Permit;
 import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.JsonBytes;
 import dev.flotilla.balancer.http.Routes.Route;
@@ -36,7 +36,7 @@ final class BatchApi {
   private static final int MAX_RUNNING = 128;
 
   /** The initial limit on concurrent reads, which applies until value sizes are known. */
-  private static final int FIRST_READS = 16;
+  private static final int INITIAL_MAX_READS = 16;
 
   private final KvCalls calls;
 
@@ -62,7 +62,7 @@ final class BatchApi {
    *
    * @param millisLeft the key's remaining TTL after the operation
    */
-  private record Running(
+  private record RunningOperation(
       KvRequest operation,
       CallOptions options,
       Permit permit,
@@ -71,8 +71,8 @@ final class BatchApi {
 
   private void run(Permit batch, List<KvRequest> operations, CallOptions options, OutputStream out)
       throws IOException {
-    Queue<Running> running = new ArrayDeque<>();
-    int maxReads = FIRST_READS;
+    Queue<RunningOperation> running = new ArrayDeque<>();
+    int maxReads = INITIAL_MAX_READS;
     try {
       JsonBytes json = new JsonBytes(256).raw("{\"results\":[");
       for (int written = 0; written < operations.size(); written++) {
@@ -82,23 +82,23 @@ final class BatchApi {
           List<KvRequest> waiting = operations.subList(started, operations.size());
           start(batch, waiting, options, started, maxReads, running);
         }
-        Running next = running.remove();
+        RunningOperation next = running.remove();
         try {
           KvAnswer answer = KvCalls.await(next.answer());
           maxReads = isLarge(answer) ? 1 : Math.min(MAX_RUNNING, 2 * maxReads);
-          result(
+          appendResult(
               json.raw(written == 0 ? "" : ","),
               next.operation(),
               withFullValue(batch, next, answer),
               KvCalls.await(next.millisLeft()));
-          json.moveTo(out);
+          json.drainTo(out);
         } finally {
-          end(next);
+          releaseWhenDone(next);
         }
       }
-      json.raw("]}").moveTo(out);
+      json.raw("]}").drainTo(out);
     } finally {
-      running.forEach(BatchApi::end);
+      running.forEach(BatchApi::releaseWhenDone);
     }
   }
 
@@ -109,7 +109,7 @@ final class BatchApi {
       CallOptions options,
       int started,
       int maxReads,
-      Queue<Running> running) {
+      Queue<RunningOperation> running) {
     boolean combines = calls.service().combinesWrites(options);
     List<Permit> permits = new ArrayList<>();
     for (KvRequest operation : waiting) {
@@ -128,15 +128,15 @@ final class BatchApi {
       return;
     }
     List<CompletableFuture<KvAnswer>> answers =
-        batch.executeAll(waiting.subList(0, permits.size()), options.numbered(started));
+        batch.executeAll(waiting.subList(0, permits.size()), options.withSeqOffset(started));
     for (int i = 0; i < permits.size(); i++) {
       running.add(
-          new Running(
+          new RunningOperation(
               waiting.get(i),
-              options.numbered(started + i),
+              options.withSeqOffset(started + i),
               permits.get(i),
               answers.get(i),
-              TimeLeft.after(waiting.get(i), answers.get(i), permits.get(i), options)));
+              RemainingTtl.after(waiting.get(i), answers.get(i), permits.get(i), options)));
     }
   }
 
@@ -153,7 +153,7 @@ final class BatchApi {
    * Fetches a large value that the answer omitted. Large values are read sequentially: the batch
    * would deadlock if later reads held memory that earlier reads wait for.
    */
-  private static KvAnswer withFullValue(Permit batch, Running running, KvAnswer answer)
+  private static KvAnswer withFullValue(Permit batch, RunningOperation running, KvAnswer answer)
       throws IOException {
     if (!(answer instanceof KvAnswer.Found found
         && !found.complete()
@@ -173,11 +173,11 @@ final class BatchApi {
    * Closes the operation's permit once the operation completes. An operation counts as in flight
    * until then, even if its result is discarded.
    */
-  private static void end(Running running) {
+  private static void releaseWhenDone(RunningOperation running) {
     running.millisLeft().whenComplete((_, _) -> running.permit().close());
   }
 
-  private void result(
+  private void appendResult(
       JsonBytes json, KvRequest operation, KvAnswer answer, OptionalLong millisLeft) {
     HttpProblem problem = answer.outcome() == OutcomeCode.APPLIED ? null : calls.problem(answer);
     json.raw("{\"status\":")
@@ -189,7 +189,7 @@ final class BatchApi {
       json.raw(problem.retryable() ? ",\"retryable\":true" : ",\"retryable\":false");
       json.raw(",\"detail\":").string(problem.detail());
     } else {
-      OperationResults.applied(
+      OperationResults.appendApplied(
           json, answer, operation instanceof KvRequest.Write write && write.message().hasAdd());
     }
     if (millisLeft.isPresent()) {

@@ -33,7 +33,7 @@ final class ConditionalWrite {
   private final WebRequest request;
   private final Preconditions conditions;
   private final Function<Condition, KvRequest.Write> command;
-  private final boolean creates;
+  private final boolean mayCreateKey;
   private final CallOptions options;
   private final LongSupplier nanoTime;
   private final long deadlineNanos;
@@ -48,23 +48,24 @@ final class ConditionalWrite {
     this.request = request;
     this.conditions = conditions;
     this.command = command;
-    this.creates = KvCalls.creates(command.apply(NEVER));
+    this.mayCreateKey = KvCalls.mayCreateKey(command.apply(NEVER));
     this.options = CallHeaders.parse(request);
     this.nanoTime = nanoTime;
-    long max = calls.gate().limits().maxTimeout().toNanos();
-    long asked = options.timeoutNanos();
-    this.deadlineNanos = nanoTime.getAsLong() + (asked == 0 ? max : Math.min(asked, max));
+    long max = calls.admission().limits().maxTimeout().toNanos();
+    long requestedNanos = options.timeoutNanos();
+    this.deadlineNanos =
+        nanoTime.getAsLong() + (requestedNanos == 0 ? max : Math.min(requestedNanos, max));
   }
 
   /** Runs the write. The future fails with {@link HttpProblem} if a command fails. */
   CompletableFuture<KvAnswer> execute() {
-    return attempt(0, creates && conditions.holdAt(0) ? Conditions.ABSENT : NEVER);
+    return attempt(0, mayCreateKey && conditions.areSatisfiedBy(0) ? Conditions.ABSENT : NEVER);
   }
 
   private CompletableFuture<KvAnswer> attempt(int number, Condition precondition) {
-    long leftNanos = Math.max(1, deadlineNanos - nanoTime.getAsLong());
+    long remainingNanos = Math.max(1, deadlineNanos - nanoTime.getAsLong());
     KvRequest.Write write = command.apply(precondition);
-    CallOptions next = options(number, leftNanos);
+    CallOptions next = options(number, remainingNanos);
     return (number == 0
             ? request.permit().execute(write, next)
             : request.permit().executeAgain(write, next))
@@ -73,10 +74,10 @@ final class ConditionalWrite {
             throw calls.problem(answer);
           }
           if (!(answer instanceof KvAnswer.ConditionFailed failed
-              && conditions.holdAt(failed.revision()))) {
+              && conditions.areSatisfiedBy(failed.revision()))) {
             return CompletableFuture.completedFuture(answer);
           }
-          if (failed.revision() == 0 && !creates) {
+          if (failed.revision() == 0 && !mayCreateKey) {
             throw calls.problem(new KvAnswer.Absent(failed.group(), failed.term()));
           }
           if (number + 1 == MAX_ATTEMPTS) {

@@ -2,8 +2,8 @@ package dev.flotilla.balancer.api;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import dev.flotilla.balancer.admission.AdmissionLimits;
 import dev.flotilla.balancer.calls.KvCalls;
-import dev.flotilla.balancer.gate.GateLimits;
 import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.JsonBody;
 import dev.flotilla.balancer.http.JsonBytes;
@@ -46,7 +46,7 @@ final class FormApi {
   }
 
   Route route() {
-    return Route.data("POST", "/request", maxBodyBytes(calls.gate().limits()), this::request)
+    return Route.data("POST", "/request", maxBodyBytes(calls.admission().limits()), this::request)
         .withErrors(FormApi::error);
   }
 
@@ -54,7 +54,7 @@ final class FormApi {
    * Returns the size of a body that holds the longest key twice and the longest value once, all
    * percent-encoded.
    */
-  static int maxBodyBytes(GateLimits limits) {
+  static int maxBodyBytes(AdmissionLimits limits) {
     return Math.toIntExact(
         Math.min(
             Integer.MAX_VALUE / 2,
@@ -81,7 +81,7 @@ final class FormApi {
               new JsonBytes(value.size() + 64).raw(FOUND).escaped(value).raw(END).toBuffer();
           default -> throw calls.unexpected(answer);
         };
-    return WebResponse.json(200, body).meta(calls.meta(answer));
+    return WebResponse.json(200, body).meta(calls.responseMeta(answer));
   }
 
   private static WebResponse error(HttpProblem problem) {

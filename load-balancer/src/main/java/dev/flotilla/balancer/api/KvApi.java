@@ -41,7 +41,7 @@ final class KvApi {
 
   List<Route> routes() {
     return List.of(
-        Route.data("PUT", PATH, calls.gate().limits().maxValueBytes(), this::put),
+        Route.data("PUT", PATH, calls.admission().limits().maxValueBytes(), this::put),
         Route.data("POST", PATH, 0, this::update),
         Route.data("DELETE", PATH, 0, this::delete),
         Route.data("GET", PATH, 0, (WebRequest request) -> read(request, false)),
@@ -61,7 +61,8 @@ final class KvApi {
           "a value can only be replaced as a whole, without Content-Range");
     }
     long ttlMillis = ttlMillis(QueryString.parse(request.query(), Set.of("ttl")), "ttl");
-    return writeIf(request, true, when -> Writes.put(key, request.body(), when, ttlMillis));
+    return writeIf(
+        request, true, condition -> Writes.put(key, request.body(), condition, ttlMillis));
   }
 
   /** Handles a POST without a body, which either increments a counter or sets a new TTL. */
@@ -92,13 +93,14 @@ final class KvApi {
     QueryString query = QueryString.parse(request.query(), Set.of("touch", "include"));
     long ttl = ttlMillis(query, "touch");
     byte[] key = key(request);
-    return writeIf(request, false, when -> Writes.touch(key, when, ttl, returnsValue(query)));
+    return writeIf(
+        request, false, condition -> Writes.touch(key, condition, ttl, returnsValue(query)));
   }
 
   private CompletableFuture<WebResponse> delete(WebRequest request) {
     byte[] key = key(request);
     QueryString query = QueryString.parse(request.query(), Set.of("include"));
-    return writeIf(request, false, when -> Writes.delete(key, when, returnsValue(query)));
+    return writeIf(request, false, condition -> Writes.delete(key, condition, returnsValue(query)));
   }
 
   /**
@@ -109,9 +111,9 @@ final class KvApi {
   private CompletableFuture<WebResponse> writeIf(
       WebRequest request, boolean creates, Function<Condition, KvRequest.Write> command) {
     Preconditions conditions = Preconditions.of(request);
-    Condition exact = conditions.exact(creates);
-    if (exact != null) {
-      return write(request, command.apply(exact));
+    Condition singleCondition = conditions.toCondition(creates);
+    if (singleCondition != null) {
+      return write(request, command.apply(singleCondition));
     }
     return respond(
         request,
@@ -124,17 +126,18 @@ final class KvApi {
   }
 
   private CompletableFuture<WebResponse> respond(
-      WebRequest request, KvRequest.Write operation, CompletableFuture<KvAnswer> answered) {
+      WebRequest request, KvRequest.Write operation, CompletableFuture<KvAnswer> pendingAnswer) {
     CompletableFuture<WebResponse> response =
-        answered.thenApply(answer -> written(operation, answer));
-    return TimeLeft.ttlMillis(operation.message()) == 0
+        pendingAnswer.thenApply(answer -> writeResponse(operation, answer));
+    return RemainingTtl.ttlMillis(operation.message()) == 0
         ? response
         : response.thenCombine(
-            TimeLeft.after(operation, answered, request.permit(), CallHeaders.parse(request)),
-            KvApi::expiring);
+            RemainingTtl.after(
+                operation, pendingAnswer, request.permit(), CallHeaders.parse(request)),
+            KvApi::withExpiryHeader);
   }
 
-  private static WebResponse expiring(WebResponse response, OptionalLong millisLeft) {
+  private static WebResponse withExpiryHeader(WebResponse response, OptionalLong millisLeft) {
     return millisLeft.isEmpty()
         ? response
         : response.header("X-Flotilla-Expires-In", millisLeft.getAsLong() + "ms");
@@ -144,12 +147,12 @@ final class KvApi {
    * Builds the response to a write. The body is a counter's new sum, or the value if the caller
    * requested it.
    */
-  private WebResponse written(KvRequest.Write operation, KvAnswer answer) {
+  private WebResponse writeResponse(KvRequest.Write operation, KvAnswer answer) {
     int status = KvCalls.status(operation, answer);
     if (answer.outcome() != OutcomeCode.APPLIED || status == 404) {
       return WebResponse.problem(calls.problem(answer));
     }
-    WebResponse response = new WebResponse(status).meta(calls.meta(answer));
+    WebResponse response = new WebResponse(status).meta(calls.responseMeta(answer));
     if (!operation.message().hasDelete()) {
       response.header("ETag", Preconditions.etag(KvCalls.revision(answer)));
     }
@@ -160,7 +163,7 @@ final class KvApi {
               StandardCharsets.US_ASCII.encode(Long.toString(added.result().getNumber())));
       case KvAnswer.Written _ -> response;
       case KvAnswer.Returned old ->
-          value(response).body(OCTETS, old.value().asReadOnlyByteBuffer());
+          withNoSniff(response).body(OCTETS, old.value().asReadOnlyByteBuffer());
       default -> throw calls.unexpected(answer);
     };
   }
@@ -177,13 +180,13 @@ final class KvApi {
     return query.text("include").isPresent();
   }
 
-  private static WebResponse value(WebResponse response) {
+  private static WebResponse withNoSniff(WebResponse response) {
     return response.header("X-Content-Type-Options", "nosniff"); // never render a value as HTML
   }
 
-  private static long number(QueryString query, String name, long otherwise) {
+  private static long number(QueryString query, String name, long defaultValue) {
     try {
-      return query.text(name).map(Long::parseLong).orElse(otherwise);
+      return query.text(name).map(Long::parseLong).orElse(defaultValue);
     } catch (NumberFormatException e) {
       throw HttpProblem.badRequest(name + " must be a whole number of 64 bits");
     }
@@ -206,7 +209,7 @@ final class KvApi {
             return CompletableFuture.completedFuture(response(found, head, conditions));
           }
           if (answer instanceof KvAnswer.Failed failed && failed.code() == FailureCode.WRONG_TYPE) {
-            return wrongType(request, get, failed);
+            return wrongTypeResponse(request, get, failed);
           }
           throw calls.problem(answer);
         });
@@ -217,15 +220,15 @@ final class KvApi {
    * response includes the key's revision and expiry, which callers need for conditional writes and
    * TTL queries.
    */
-  private CompletableFuture<WebResponse> wrongType(
+  private CompletableFuture<WebResponse> wrongTypeResponse(
       WebRequest request, KvRequest.Read get, KvAnswer.Failed failed) {
     WebResponse refusal = WebResponse.problem(calls.problem(failed));
     return request
         .permit()
-        .readExpiry(get, new CallOptions(TimeLeft.MAX_READ_NANOS, null))
+        .readExpiry(get, new CallOptions(RemainingTtl.MAX_READ_NANOS, null))
         .thenApply(answer ->
             answer instanceof KvAnswer.Found found
-                ? expiring(refusal.meta(calls.meta(found)), TimeLeft.of(found))
+                ? withExpiryHeader(refusal.meta(calls.responseMeta(found)), RemainingTtl.of(found))
                     .header("ETag", Preconditions.etag(found.revision()))
                 : refusal);
   }
@@ -233,15 +236,16 @@ final class KvApi {
   private WebResponse response(KvAnswer.Found found, boolean head, Preconditions conditions) {
     if (conditions.failsIfMatch(found.revision())) {
       KvAnswer failed = new KvAnswer.ConditionFailed(found.group(), found.term(), found.revision());
-      return expiring(WebResponse.problem(calls.problem(failed)), TimeLeft.of(found));
+      return withExpiryHeader(WebResponse.problem(calls.problem(failed)), RemainingTtl.of(found));
     }
     String etag = Preconditions.etag(found.revision());
     boolean unchanged = conditions.failsIfNoneMatch(found.revision());
     WebResponse response =
-        expiring(value(new WebResponse(unchanged ? 304 : 200)), TimeLeft.of(found))
+        withExpiryHeader(
+                withNoSniff(new WebResponse(unchanged ? 304 : 200)), RemainingTtl.of(found))
             .header("ETag", etag)
             .header("X-Flotilla-Change-Revision", Long.toString(found.changeRevision()))
-            .meta(calls.meta(found));
+            .meta(calls.responseMeta(found));
     if (unchanged) {
       return response;
     }

@@ -1,6 +1,6 @@
 package dev.flotilla.balancer.api;
 
-import dev.flotilla.balancer.access.Level;
+import dev.flotilla.balancer.access.Privilege;
 import dev.flotilla.balancer.http.Routes.Route;
 import dev.flotilla.balancer.http.WebResponse;
 import dev.flotilla.client.discovery.BalancerSource;
@@ -14,7 +14,7 @@ import dev.flotilla.client.routing.request.KvService;
 record LayoutApi(KvService service) {
 
   Route route() {
-    return Route.page(BalancerSource.PATH, _ -> layout()).withLevel(Level.USER);
+    return Route.page(BalancerSource.PATH, _ -> layout()).withLevel(Privilege.USER);
   }
 
   private WebResponse layout() {

@@ -1,10 +1,10 @@
 package dev.flotilla.balancer.api;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.balancer.admission.AdmissionControl;
+import dev.flotilla.balancer.admission.Permit;
 import dev.flotilla.balancer.calls.CallHeaders;
 import dev.flotilla.balancer.calls.KvCalls;
-import dev.flotilla.balancer.gate.Gate;
-import dev.flotilla.balancer.gate.Permit;
 import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.JsonBytes;
 import dev.flotilla.balancer.http.QueryString;
@@ -30,11 +30,11 @@ final class ListApi {
   private static final int MAX_KEYS = 1_000;
 
   private final KvCalls calls;
-  private final MergingScan walk;
+  private final MergingScan scanner;
 
   ListApi(KvCalls calls) {
     this.calls = calls;
-    this.walk = calls.lists();
+    this.scanner = calls.newScanner();
   }
 
   Route route() {
@@ -51,7 +51,7 @@ final class ListApi {
     calls.check(scan);
     CallOptions options = CallHeaders.parse(request);
     reserve(request.permit(), withValues ? KvRequest.Scan.MAX_PAGE_BYTES : keyBytes(limit));
-    KvAnswer answer = KvCalls.await(request.permit().list(walk, scan, options));
+    KvAnswer answer = KvCalls.await(request.permit().list(scanner, scan, options));
     return switch (answer) {
       case KvAnswer.Keys page -> WebResponse.json(200, body(page).toBuffer());
       case KvAnswer.Failed failed -> throw calls.problem(failed);
@@ -79,13 +79,15 @@ final class ListApi {
   }
 
   private int keyBytes(int limit) {
-    return Math.min(KvRequest.Scan.MAX_PAGE_BYTES, limit * calls.gate().limits().maxKeyBytes());
+    return Math.min(
+        KvRequest.Scan.MAX_PAGE_BYTES, limit * calls.admission().limits().maxKeyBytes());
   }
 
   /** Waits until memory for the largest possible page is reserved. */
   private void reserve(Permit permit, int bytes) {
-    long timeoutNanos = calls.gate().limits().maxTimeout().toNanos();
-    if (bytes > Gate.SMALL_BYTES && !KvCalls.await(permit.reserve(bytes, timeoutNanos))) {
+    long timeoutNanos = calls.admission().limits().maxTimeout().toNanos();
+    if (bytes > AdmissionControl.SMALL_BYTES
+        && !KvCalls.await(permit.reserve(bytes, timeoutNanos))) {
       throw HttpProblem.overloaded("there is no memory for a page; a lower limit needs less");
     }
   }
@@ -112,7 +114,7 @@ final class ListApi {
       json.bytes("key", key.name());
       json.raw(",\"revision\":").number(key.revision());
       json.raw(",\"size\":").number(key.sizeBytes());
-      if (key.isTyped()) {
+      if (key.isCollection()) {
         json.raw(",\"type\":").string(ValueTypes.name(key.type()));
       }
       if (key.collectionBytes() > 0) {

@@ -76,22 +76,22 @@ enum OperationParser {
   /** The fields that each operation of a transaction takes besides {@code op}. */
   private static final Map<String, List<String>> TRANSACTION_FIELDS =
       Map.of(
-          "get", with("get", CHANGE_REVISION),
-          "put", with("put", CHANGE_REVISION, "keep_ttl"),
-          "delete", with("delete", CHANGE_REVISION),
-          "touch", with("touch", CHANGE_REVISION),
-          "add", with("add", CHANGE_REVISION),
+          "get", fieldsPlus("get", CHANGE_REVISION),
+          "put", fieldsPlus("put", CHANGE_REVISION, "keep_ttl"),
+          "delete", fieldsPlus("delete", CHANGE_REVISION),
+          "touch", fieldsPlus("touch", CHANGE_REVISION),
+          "add", fieldsPlus("add", CHANGE_REVISION),
           "check", List.of("key", "if_revision", "if_absent", "if_present", CHANGE_REVISION));
 
-  private final String noun;
-  private final String verbs;
+  private final String requestName;
+  private final String allowedOps;
 
-  OperationParser(String noun, String verbs) {
-    this.noun = noun;
-    this.verbs = verbs;
+  OperationParser(String requestName, String allowedOps) {
+    this.requestName = requestName;
+    this.allowedOps = allowedOps;
   }
 
-  private static List<String> with(String op, String... more) {
+  private static List<String> fieldsPlus(String op, String... more) {
     return Stream.concat(FIELDS.getOrDefault(op, List.of()).stream(), Stream.of(more)).toList();
   }
 
@@ -104,7 +104,7 @@ enum OperationParser {
     String type = request.header("Content-Type");
     if (type == null || !type.toLowerCase(Locale.ROOT).startsWith(WebResponse.JSON)) {
       throw HttpProblem.refused(
-          415, "UNSUPPORTED_MEDIA_TYPE", "a " + noun + " is " + WebResponse.JSON);
+          415, "UNSUPPORTED_MEDIA_TYPE", "a " + requestName + " is " + WebResponse.JSON);
     }
     request.requireUnconditional();
   }
@@ -132,7 +132,7 @@ enum OperationParser {
    *     operations
    */
   static KvRequest.Txn transaction(byte[] body) {
-    return new KvRequest.Txn(TRANSACTION.parse(body, OperationParser::ofTransaction));
+    return new KvRequest.Txn(TRANSACTION.parse(body, OperationParser::transactionCommand));
   }
 
   private <T> List<T> parse(byte[] body, BiFunction<String, JsonNode, T> operation) {
@@ -140,18 +140,21 @@ enum OperationParser {
     try (JsonParser parser = JSON.createParser(body)) {
       require(
           parser.nextToken() == JsonToken.START_OBJECT, "expected an object with the field ops");
-      require("ops".equals(parser.nextName()), "a " + noun + " has the field ops and no other");
+      require(
+          "ops".equals(parser.nextName()), "a " + requestName + " has the field ops and no other");
       require(parser.nextToken() == JsonToken.START_ARRAY, "expected ops to be an array");
       List<T> operations = new ArrayList<>();
       while (parser.nextToken() != JsonToken.END_ARRAY) {
         int index = operations.size();
         if (index == MAX_OPERATIONS) {
-          throw located(
-              HttpProblem.tooLarge("a " + noun + " has " + MAX_OPERATIONS + " operations at most"),
+          throw withOperationIndex(
+              HttpProblem.tooLarge(
+                  "a " + requestName + " has " + MAX_OPERATIONS + " operations at most"),
               index);
         }
         if (!parser.isExpectedStartObjectToken()) {
-          throw located(HttpProblem.badRequest("expected an operation to be an object"), index);
+          throw withOperationIndex(
+              HttpProblem.badRequest("expected an operation to be an object"), index);
         }
         try {
           JsonNode json = JSON.readTree(parser);
@@ -159,15 +162,15 @@ enum OperationParser {
         } catch (HttpProblem e) {
           throw this == BATCH
               ? HttpProblem.badRequest(e.detail() + ", in operation " + index)
-              : located(e, index);
+              : withOperationIndex(e, index);
         }
       }
       require(parser.nextToken() == JsonToken.END_OBJECT, "expected nothing after ops");
-      require(parser.nextToken() == null, "something follows the " + noun);
+      require(parser.nextToken() == null, "something follows the " + requestName);
       return operations;
     } catch (JacksonException e) {
       throw HttpProblem.badRequest(
-          "the " + noun + " is not well-formed JSON: " + JsonBody.describe(e));
+          "the " + requestName + " is not well-formed JSON: " + JsonBody.describe(e));
     }
   }
 
@@ -175,7 +178,7 @@ enum OperationParser {
    * Adds the index of the offending operation to a transaction's error, in the format that all
    * transaction errors use. A batch's error is returned unchanged.
    */
-  private HttpProblem located(HttpProblem problem, int index) {
+  private HttpProblem withOperationIndex(HttpProblem problem, int index) {
     return this == BATCH
         ? problem
         : problem.ofOperation(index, Refusals.reason(index, problem.detail()));
@@ -186,7 +189,7 @@ enum OperationParser {
     String op = text(json, "op");
     List<String> allowed = (this == BATCH ? FIELDS : TRANSACTION_FIELDS).get(op);
     if (allowed == null) {
-      throw HttpProblem.badRequest("op is " + verbs);
+      throw HttpProblem.badRequest("op is " + allowedOps);
     }
     for (String name : json.propertyNames()) {
       String field =
@@ -197,14 +200,14 @@ enum OperationParser {
           };
       if (!field.equals("op") && !allowed.contains(field)) {
         String subject =
-            this == BATCH ? op : op + " has no field " + JsonBody.shortened(name) + "; it";
+            this == BATCH ? op : op + " has no field " + JsonBody.truncate(name) + "; it";
         throw HttpProblem.badRequest(subject + " takes only " + String.join(", ", allowed));
       }
     }
     return op;
   }
 
-  private static Command ofTransaction(String op, JsonNode json) {
+  private static Command transactionCommand(String op, JsonNode json) {
     if (op.equals("get")) {
       Read.Builder read = Read.newBuilder().setKey(unsafeWrap(key(json)));
       if (json.has(CHANGE_REVISION)) {
@@ -301,9 +304,10 @@ enum OperationParser {
     return json.has(name) && field(json, name, JsonNode::isBoolean, "true or false").booleanValue();
   }
 
-  private static JsonNode field(JsonNode json, String name, Predicate<JsonNode> fits, String type) {
+  private static JsonNode field(
+      JsonNode json, String name, Predicate<JsonNode> hasType, String type) {
     JsonNode value = json.path(name);
-    if (!fits.test(value)) {
+    if (!hasType.test(value)) {
       throw HttpProblem.badRequest(
           value.isMissingNode() ? name + " is missing" : "expected " + name + " to be " + type);
     }

@@ -11,7 +11,7 @@ final class OperationResults {
   private OperationResults() {}
 
   /** Appends the fields of an operation that was applied, each after a comma. */
-  static void applied(JsonBytes json, KvAnswer answer, boolean isAdd) {
+  static void appendApplied(JsonBytes json, KvAnswer answer, boolean isAdd) {
     if (!(answer instanceof KvAnswer.Absent)) {
       json.raw(",\"revision\":").number(KvCalls.revision(answer));
     }

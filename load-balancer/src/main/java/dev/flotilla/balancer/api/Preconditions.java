@@ -51,7 +51,7 @@ record Preconditions(@Nullable Tags ifMatch, @Nullable Tags ifNoneMatch) {
       return NONE;
     }
     return new Preconditions(
-        required(IF_MATCH, ifMatch, false), required(IF_NONE_MATCH, ifNoneMatch, true));
+        parseOrThrow(IF_MATCH, ifMatch, false), parseOrThrow(IF_NONE_MATCH, ifNoneMatch, true));
   }
 
   /**
@@ -61,11 +61,11 @@ record Preconditions(@Nullable Tags ifMatch, @Nullable Tags ifNoneMatch) {
   static Preconditions ofRead(WebRequest request) {
     String ifNoneMatch = request.header(IF_NONE_MATCH);
     return new Preconditions(
-        required(IF_MATCH, request.header(IF_MATCH), false),
+        parseOrThrow(IF_MATCH, request.header(IF_MATCH), false),
         ifNoneMatch == null ? null : parse(ifNoneMatch, true));
   }
 
-  private static @Nullable Tags required(String header, @Nullable String text, boolean weak) {
+  private static @Nullable Tags parseOrThrow(String header, @Nullable String text, boolean weak) {
     Tags tags = text == null ? null : parse(text, weak);
     if (text != null && tags == null) {
       throw HttpProblem.badRequest(header + " takes * or ETags in quotes, as in \"7\"");
@@ -105,7 +105,7 @@ record Preconditions(@Nullable Tags ifMatch, @Nullable Tags ifNoneMatch) {
     return ifNoneMatch != null && ifNoneMatch.match(revision);
   }
 
-  boolean holdAt(long revision) {
+  boolean areSatisfiedBy(long revision) {
     return !failsIfMatch(revision) && !failsIfNoneMatch(revision);
   }
 
@@ -115,7 +115,7 @@ record Preconditions(@Nullable Tags ifMatch, @Nullable Tags ifNoneMatch) {
    *
    * @param creates whether the command may create its key
    */
-  @Nullable Condition exact(boolean creates) {
+  @Nullable Condition toCondition(boolean creates) {
     if (ifMatch == null) {
       if (ifNoneMatch == null) {
         return Conditions.NONE;

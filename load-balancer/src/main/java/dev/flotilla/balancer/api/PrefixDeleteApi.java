@@ -1,10 +1,10 @@
 package dev.flotilla.balancer.api;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.balancer.admission.Permit;
+import dev.flotilla.balancer.admission.TrackedOperation;
 import dev.flotilla.balancer.calls.CallHeaders;
 import dev.flotilla.balancer.calls.KvCalls;
-import dev.flotilla.balancer.gate.OpenOperation;
-import dev.flotilla.balancer.gate.Permit;
 import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.JsonBytes;
 import dev.flotilla.balancer.http.QueryString;
@@ -39,7 +39,7 @@ final class PrefixDeleteApi {
 
   PrefixDeleteApi(KvCalls calls) {
     this.calls = calls;
-    this.deletes = new RangeDelete(calls.service(), System::nanoTime, KvCalls::after);
+    this.deletes = new RangeDelete(calls.service(), System::nanoTime, KvCalls::schedule);
   }
 
   Route route() {
@@ -65,35 +65,36 @@ final class PrefixDeleteApi {
     KvAnswer.Failed refused =
         range.equals(prefix) || limit.isEmpty()
             ? request.permit().beginDelete(prefix, limit.isPresent())
-            : request.permit().decideDelete(prefix, true);
-    OpenOperation open =
+            : request.permit().authorizeDelete(prefix, true);
+    TrackedOperation operation =
         request
             .permit()
-            .begin(CallerProtocol.HTTP, "delete_prefix", true)
-            .using(OperationRecord.SHARDED_RANGE, List.of(prefix.start()), prefix.start().size());
+            .beginOperation(CallerProtocol.HTTP, "delete_prefix", true)
+            .withKeys(
+                OperationRecord.SHARDED_RANGE, List.of(prefix.start()), prefix.start().size());
     if (refused != null) {
-      var _ = open.refuse(refused);
+      var _ = operation.refuse(refused);
       throw calls.problem(refused);
     }
-    Run run = new Run(request.permit(), prefix, limit, options.timeoutNanos());
+    Deletion deletion = new Deletion(request.permit(), prefix, limit, options.timeoutNanos());
     var _ =
-        run.end.thenAccept(progress -> {
+        deletion.completion.thenAccept(progress -> {
           if (progress.failure() == null) {
-            open.end(OperationOutcome.OK, "", 0);
+            operation.end(OperationOutcome.OK, "", 0);
           } else {
-            open.end(progress.failure());
+            operation.end(progress.failure());
           }
         });
-    request.onHangUp(() -> run.abandoned = true);
+    request.onDisconnect(() -> deletion.abandoned = true);
     return request
         .permit()
-        .reserve(KvRequest.Scan.MAX_PAGE_BYTES, calls.gate().limits().maxTimeout().toNanos())
+        .reserve(KvRequest.Scan.MAX_PAGE_BYTES, calls.admission().limits().maxTimeout().toNanos())
         .thenCompose(reserved -> {
           if (!reserved) {
             throw HttpProblem.overloaded("there is no memory for a page of keys");
           }
-          run.continueAfter(Progress.start(range));
-          return run.end;
+          deletion.continueAfter(Progress.start(range));
+          return deletion.completion;
         })
         .thenApply(this::response);
   }
@@ -113,15 +114,15 @@ final class PrefixDeleteApi {
     return KeyInterval.ofPrefix(prefix);
   }
 
-  private final class Run {
-    final CompletableFuture<Progress> end = new CompletableFuture<>();
+  private final class Deletion {
+    final CompletableFuture<Progress> completion = new CompletableFuture<>();
     volatile boolean abandoned;
     private final Permit permit;
     private final KeyInterval prefix;
     private final Optional<Integer> limit;
     private final long timeoutNanos;
 
-    Run(Permit permit, KeyInterval prefix, Optional<Integer> limit, long timeoutNanos) {
+    Deletion(Permit permit, KeyInterval prefix, Optional<Integer> limit, long timeoutNanos) {
       this.permit = permit;
       this.prefix = prefix;
       this.limit = limit;
@@ -140,22 +141,23 @@ final class PrefixDeleteApi {
                   : deletes.next(before, options))
               .thenAccept(this::onStep)
               .exceptionally(bug -> {
-                end.completeExceptionally(bug);
+                completion.completeExceptionally(bug);
                 return null;
               });
     }
 
-    private void onStep(Progress now) {
-      if (now.isOver() || limit.isPresent()) {
-        end.complete(now);
+    private void onStep(Progress progress) {
+      if (progress.isDone() || limit.isPresent()) {
+        completion.complete(progress);
       } else if (abandoned
           || !permit.permissions().mayWrite(prefix)
           || !permit.permissions().mayMassDelete()) {
         String reason = abandoned ? "the connection was closed" : "the permission was revoked";
-        end.complete(
-            now.failed(KvAnswer.Failed.unanswered(0, 0, FailureCode.FORBIDDEN, false, reason)));
+        completion.complete(
+            progress.failed(
+                KvAnswer.Failed.unanswered(0, 0, FailureCode.FORBIDDEN, false, reason)));
       } else {
-        continueAfter(now);
+        continueAfter(progress);
       }
     }
   }
@@ -165,12 +167,12 @@ final class PrefixDeleteApi {
       throw calls.problem(progress.failure());
     }
     JsonBytes json = new JsonBytes(64).raw("{\"deleted\":").number(progress.deleted());
-    @Nullable KeyInterval rest = progress.rest();
+    @Nullable KeyInterval remaining = progress.remaining();
     json.raw(",\"cursor\":");
-    if (rest == null) {
+    if (remaining == null) {
       json.raw("null");
     } else {
-      json.string(ScanCursor.encode(rest.start()));
+      json.string(ScanCursor.encode(remaining.start()));
     }
     return WebResponse.json(200, json.raw("}").toBuffer());
   }

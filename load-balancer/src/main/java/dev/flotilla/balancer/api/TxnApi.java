@@ -1,8 +1,8 @@
 package dev.flotilla.balancer.api;
 
+import dev.flotilla.balancer.admission.AdmissionControl;
 import dev.flotilla.balancer.calls.CallHeaders;
 import dev.flotilla.balancer.calls.KvCalls;
-import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.JsonBytes;
 import dev.flotilla.balancer.http.QueryString;
@@ -43,7 +43,7 @@ final class TxnApi {
     CallOptions options = CallHeaders.parse(request);
     byte[] body = request.body();
     // Parsing a large body on the event loop would delay the loop's other connections.
-    return body.length <= Gate.SMALL_BYTES
+    return body.length <= AdmissionControl.SMALL_BYTES
         ? execute(request, OperationParser.transaction(body), options)
         : CompletableFuture.supplyAsync(
                 () -> OperationParser.transaction(body), Thread::startVirtualThread)
@@ -64,10 +64,11 @@ final class TxnApi {
         .execute(txn, options)
         .thenApply(answer ->
             switch (answer) {
-              case KvAnswer.Committed done -> response(txn, done);
+              case KvAnswer.Committed committed -> response(txn, committed);
               case KvAnswer.OpFailed failed -> WebResponse.problem(calls.problem(txn, failed));
               default ->
-                  WebResponse.problem(calls.problem(KvCalls.ofAttempt(txn, options, answer)));
+                  WebResponse.problem(
+                      calls.problem(KvCalls.withRetryWarning(txn, options, answer)));
             });
   }
 
@@ -75,44 +76,44 @@ final class TxnApi {
    * Builds the response. Large values are streamed, because JSON escaping can make them six times
    * as large.
    */
-  private WebResponse response(KvRequest.Txn txn, KvAnswer.Committed done) {
-    WebResponse response = new WebResponse(200).meta(calls.meta(done));
-    int valueBytes = done.valueBytes();
-    if (valueBytes > Gate.SMALL_BYTES) {
-      return response.stream(WebResponse.JSON, out -> stream(txn, done, out));
+  private WebResponse response(KvRequest.Txn txn, KvAnswer.Committed committed) {
+    WebResponse response = new WebResponse(200).meta(calls.responseMeta(committed));
+    int valueBytes = committed.valueBytes();
+    if (valueBytes > AdmissionControl.SMALL_BYTES) {
+      return response.stream(WebResponse.JSON, out -> stream(txn, committed, out));
     }
     JsonBytes json = new JsonBytes(valueBytes + 64 * txn.ops().size()).raw(BEGIN);
     for (int i = 0; i < txn.ops().size(); i++) {
-      result(json, txn, done, i);
+      appendResult(json, txn, committed, i);
     }
     return response.body(WebResponse.JSON, json.raw(END).toBuffer());
   }
 
-  private static void stream(KvRequest.Txn txn, KvAnswer.Committed done, OutputStream out)
+  private static void stream(KvRequest.Txn txn, KvAnswer.Committed committed, OutputStream out)
       throws IOException {
     JsonBytes json = new JsonBytes(256).raw(BEGIN);
     for (int i = 0; i < txn.ops().size(); i++) {
-      result(json, txn, done, i);
-      json.moveTo(out);
+      appendResult(json, txn, committed, i);
+      json.drainTo(out);
     }
-    json.raw(END).moveTo(out);
+    json.raw(END).drainTo(out);
   }
 
-  private static void result(
-      JsonBytes json, KvRequest.Txn txn, KvAnswer.Committed done, int index) {
+  private static void appendResult(
+      JsonBytes json, KvRequest.Txn txn, KvAnswer.Committed committed, int index) {
     Command op = txn.ops().get(index);
     json.raw(index == 0 ? "{\"status\":" : ",{\"status\":");
     if (op.hasCheck()) {
       json.raw("200}");
       return;
     }
-    KvAnswer answer = done.answer(index, op);
+    KvAnswer answer = committed.answer(index, op);
     json.number(KvCalls.status(CommandOperation.of(op).createsKey(), answer));
-    OperationResults.applied(json, answer, op.hasAdd());
+    OperationResults.appendApplied(json, answer, op.hasAdd());
     if (answer instanceof KvAnswer.Absent) {
       json.raw(",\"change_revision\":0");
     } else if (answer instanceof KvAnswer.Found found) {
-      TimeLeft.of(found).ifPresent(left -> json.raw(",\"expires_in\":").string(left + "ms"));
+      RemainingTtl.of(found).ifPresent(left -> json.raw(",\"expires_in\":").string(left + "ms"));
     }
     json.raw("}");
   }

@@ -1,9 +1,9 @@
 package dev.flotilla.balancer.api;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.balancer.admission.Permit;
+import dev.flotilla.balancer.admission.RequestKind;
 import dev.flotilla.balancer.calls.KvCalls;
-import dev.flotilla.balancer.gate.Permit;
-import dev.flotilla.balancer.gate.RequestKind;
 import dev.flotilla.balancer.http.ChunkedBody;
 import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.JsonBytes;
@@ -55,7 +55,7 @@ final class WatchApi {
             .map(text ->
                 WatchPosition.parse(text)
                     .orElseThrow(() -> HttpProblem.badRequest("the event id is invalid")));
-    KvAnswer.Failed refused = request.permit().decideWatch(range);
+    KvAnswer.Failed refused = request.permit().authorizeWatch(range);
     if (refused != null) {
       throw calls.problem(refused);
     }
@@ -66,7 +66,7 @@ final class WatchApi {
     KeyWatch watch = feeds.watch(range, from, new Stream(body, range, request.permit()));
     body.onReady(watch::resume);
     body.write(utf8(RETRY));
-    request.onHangUp(watch::close);
+    request.onDisconnect(watch::close);
     watch.start();
     return CompletableFuture.completedFuture(
         new WebResponse(200)

@@ -24,19 +24,19 @@ public record CacheLoop(EventLoop loop, RollCalls cache) {
   }
 
   private record LoopTimer(EventLoop loop) implements RouterEnvironment.Timer {
-    private static final RouterEnvironment.Cancellable TOO_LATE = () -> {};
+    private static final RouterEnvironment.Cancellable NOT_CANCELLABLE = () -> {};
 
     @Override
     public RouterEnvironment.Cancellable after(long delayNanos, Runnable task) {
       try {
         if (delayNanos <= 0) {
           loop.execute(task);
-          return TOO_LATE;
+          return NOT_CANCELLABLE;
         }
         Future<?> scheduled = loop.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
         return () -> scheduled.cancel(false);
-      } catch (RejectedExecutionException ended) {
-        return TOO_LATE;
+      } catch (RejectedExecutionException shutDown) {
+        return NOT_CANCELLABLE;
       }
     }
 

@@ -60,7 +60,7 @@ public final class CacheLoops implements ReadCaches, AutoCloseable {
     List<EventLoop> loops = new ArrayList<>();
     network.loops().forEach(loop -> loops.add((EventLoop) loop));
     for (EventLoop loop : count == 1 ? List.of(network.nextLoop()) : loops) {
-      NodeConnections nodes = loops.size() == 1 ? shared : connect(router, network.on(loop));
+      NodeConnections nodes = loops.size() == 1 ? shared : connect(router, network.pinnedTo(loop));
       RouterEnvironment confined = CacheLoop.confine(environment, loop);
       all.add(
           new CacheLoop(
@@ -70,12 +70,12 @@ public final class CacheLoops implements ReadCaches, AutoCloseable {
   }
 
   private NodeConnections connect(Router router, Network network) {
-    GrpcConnections own =
+    GrpcConnections connections =
         new GrpcConnections(
             Map.of(), NodeClient.Options.of(router.layout().clusterId()).forInternal(), network);
-    closers.add(router.onChange(layout -> own.setAddresses(addressesOf(layout)))::cancel);
-    closers.add(own::close);
-    return own;
+    closers.add(router.onChange(layout -> connections.setAddresses(addressesOf(layout)))::cancel);
+    closers.add(connections::close);
+    return connections;
   }
 
   private static Map<Integer, String> addressesOf(Layout layout) {
@@ -92,7 +92,7 @@ public final class CacheLoops implements ReadCaches, AutoCloseable {
 
   /** Runs the task on a loop that has a cache, preferring the calling thread's own loop. */
   @Override
-  public void onLoop(Consumer<RollCalls> task) {
+  public void runOnLoop(Consumer<RollCalls> task) {
     for (CacheLoop each : all) {
       if (each.loop().inEventLoop()) {
         task.accept(each.cache());

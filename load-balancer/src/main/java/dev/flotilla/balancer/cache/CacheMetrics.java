@@ -11,11 +11,11 @@ import java.util.concurrent.atomic.LongAdder;
  * cache confirms a group's leader and learns which keys were invalidated.
  */
 public final class CacheMetrics implements CacheEvents {
-  private final LongAdder rounds;
+  private final LongAdder rollCalls;
   private final LongAdder reads;
   private final LongAdder hits;
   private final LongAdder fetched;
-  private final LongAdder passedOn;
+  private final LongAdder forwarded;
   private final LongAdder stale;
   private final LongAdder emptied;
   private final LongAdder bytes = new LongAdder();
@@ -25,7 +25,7 @@ public final class CacheMetrics implements CacheEvents {
    * this object.
    */
   public CacheMetrics(MeterRegistry registry) {
-    rounds =
+    rollCalls =
         counter(
             registry,
             "flotilla_roll_calls",
@@ -35,10 +35,10 @@ public final class CacheMetrics implements CacheEvents {
             registry,
             "flotilla_roll_call_reads",
             "Reads that those roll calls confirmed. A pipeline is one read for each of its groups.");
-    hits = keys(registry, "hit");
-    fetched = keys(registry, "fetched");
-    passedOn = keys(registry, "passed_on");
-    stale = keys(registry, "stale");
+    hits = keyCounter(registry, "hit");
+    fetched = keyCounter(registry, "fetched");
+    forwarded = keyCounter(registry, "passed_on");
+    stale = keyCounter(registry, "stale");
     emptied =
         counter(
             registry,
@@ -49,7 +49,7 @@ public final class CacheMetrics implements CacheEvents {
         .register(registry);
   }
 
-  private static LongAdder keys(MeterRegistry registry, String result) {
+  private static LongAdder keyCounter(MeterRegistry registry, String result) {
     return counter(
         registry,
         "flotilla_cache_keys",
@@ -69,40 +69,40 @@ public final class CacheMetrics implements CacheEvents {
   }
 
   @Override
-  public void confirmed(int count) {
-    rounds.increment();
+  public void onLeaderConfirmed(int count) {
+    rollCalls.increment();
     reads.add(count);
   }
 
   @Override
-  public void hit(int keys) {
+  public void onHit(int keys) {
     hits.add(keys);
   }
 
   @Override
-  public void fetched(int keys) {
+  public void onFetch(int keys) {
     if (keys > 0) {
       fetched.add(keys);
     }
   }
 
   @Override
-  public void passedOn(int keys) {
-    passedOn.add(keys);
+  public void onFallback(int keys) {
+    forwarded.add(keys);
   }
 
   @Override
-  public void answeredStale(int keys) {
+  public void onStaleRead(int keys) {
     stale.add(keys);
   }
 
   @Override
-  public void emptied() {
+  public void onGroupInvalidated() {
     emptied.increment();
   }
 
   @Override
-  public void grown(long more) {
-    bytes.add(more);
+  public void onGrowth(long deltaBytes) {
+    bytes.add(deltaBytes);
   }
 }

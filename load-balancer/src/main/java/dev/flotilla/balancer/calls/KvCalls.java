@@ -1,7 +1,7 @@
 package dev.flotilla.balancer.calls;
 
-import dev.flotilla.balancer.gate.Gate;
-import dev.flotilla.balancer.gate.Permit;
+import dev.flotilla.balancer.admission.AdmissionControl;
+import dev.flotilla.balancer.admission.Permit;
 import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.WebRequest;
 import dev.flotilla.balancer.http.WebResponse.ResponseMeta;
@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class KvCalls {
   private final KvService service;
-  private final Gate gate;
+  private final AdmissionControl admission;
 
   /** Group names by id, filled on demand. Ids are never reused, so entries never become stale. */
   private final Map<Integer, String> groupNames = new ConcurrentHashMap<>();
@@ -40,29 +40,29 @@ public final class KvCalls {
    * @param service used only to look up where keys are placed; operations go through admission
    *     control
    */
-  public KvCalls(KvService service, Gate gate) {
+  public KvCalls(KvService service, AdmissionControl admission) {
     this.service = service;
-    this.gate = gate;
+    this.admission = admission;
   }
 
   public KvService service() {
     return service;
   }
 
-  public Gate gate() {
-    return gate;
+  public AdmissionControl admission() {
+    return admission;
   }
 
   /** Returns a scanner that lists keys across all groups. */
-  public MergingScan lists() {
-    return new MergingScan(service, System::nanoTime, KvCalls::after);
+  public MergingScan newScanner() {
+    return new MergingScan(service, System::nanoTime, KvCalls::schedule);
   }
 
   /**
    * Schedules a task outside the event loops. This method serves as a {@link
    * RouterEnvironment.Timer}.
    */
-  public static RouterEnvironment.Cancellable after(long delayNanos, Runnable task) {
+  public static RouterEnvironment.Cancellable schedule(long delayNanos, Runnable task) {
     Executor later = CompletableFuture.delayedExecutor(delayNanos, TimeUnit.NANOSECONDS);
     CompletableFuture<Void> scheduled = CompletableFuture.runAsync(task, later);
     return () -> scheduled.cancel(false);
@@ -77,7 +77,7 @@ public final class KvCalls {
     return request
         .permit()
         .execute(call, options)
-        .thenApply(answer -> successful(ofAttempt(call, options, answer)));
+        .thenApply(answer -> requireSuccess(withRetryWarning(call, options, answer)));
   }
 
   /**
@@ -85,7 +85,7 @@ public final class KvCalls {
    * rejected before deduplication, and may be the retry of an attempt whose outcome is unknown. The
    * caller must therefore not switch to a new sequence number.
    */
-  public static KvAnswer ofAttempt(KvRequest call, CallOptions options, KvAnswer answer) {
+  public static KvAnswer withRetryWarning(KvRequest call, CallOptions options, KvAnswer answer) {
     if (options.identity() != null
         && call.command()
         && answer instanceof KvAnswer.Failed failed
@@ -104,7 +104,7 @@ public final class KvCalls {
 
   /** Reads a value of any size, otherwise like {@link #execute(WebRequest, KvRequest)}. */
   public CompletableFuture<KvAnswer> read(WebRequest request, KvRequest.Read get) {
-    return request.permit().read(get, CallHeaders.parse(request)).thenApply(this::successful);
+    return request.permit().read(get, CallHeaders.parse(request)).thenApply(this::requireSuccess);
   }
 
   /**
@@ -113,10 +113,10 @@ public final class KvCalls {
    * @throws HttpProblem when the operation fails
    */
   public KvAnswer execute(Permit permit, KvRequest call, CallOptions options) {
-    return successful(ofAttempt(call, options, await(permit.execute(call, options))));
+    return requireSuccess(withRetryWarning(call, options, await(permit.execute(call, options))));
   }
 
-  private KvAnswer successful(KvAnswer answer) {
+  private KvAnswer requireSuccess(KvAnswer answer) {
     if (answer instanceof KvAnswer.Failed failed) {
       throw problem(failed);
     }
@@ -134,7 +134,7 @@ public final class KvCalls {
       return future.get();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw HttpProblem.unconfirmed("the balancer is shutting down");
+      throw HttpProblem.outcomeUnknown("the balancer is shutting down");
     } catch (ExecutionException e) {
       throw new IllegalStateException("routing failed", e.getCause());
     }
@@ -146,7 +146,7 @@ public final class KvCalls {
    * @throws HttpProblem if the operation would be rejected regardless of its key's state
    */
   public void check(KvRequest request) {
-    KvAnswer.Failed refused = gate.check(request);
+    KvAnswer.Failed refused = admission.check(request);
     if (refused != null) {
       throw problem(refused);
     }
@@ -173,7 +173,7 @@ public final class KvCalls {
     return "n" + node;
   }
 
-  public ResponseMeta meta(KvAnswer answer) {
+  public ResponseMeta responseMeta(KvAnswer answer) {
     return new ResponseMeta(groupName(answer.group()), answer.term(), revision(answer));
   }
 
@@ -188,17 +188,17 @@ public final class KvCalls {
       case KvAnswer.Absent _,
           KvAnswer.Keys _,
           KvAnswer.Sums _,
-          KvAnswer.Counted _,
-          KvAnswer.Due _,
+          KvAnswer.KeyCounts _,
+          KvAnswer.DueKeys _,
           KvAnswer.Failed _ ->
           0;
-      case KvAnswer.Committed _, KvAnswer.OpFailed _, KvAnswer.Claimed _ -> 0;
+      case KvAnswer.Committed _, KvAnswer.OpFailed _, KvAnswer.KeyReserved _ -> 0;
     };
   }
 
   /** Returns the HTTP status of an operation that was applied, alone or in a batch. */
   public static int status(KvRequest operation, KvAnswer answer) {
-    return status(creates(operation), answer);
+    return status(mayCreateKey(operation), answer);
   }
 
   /**
@@ -215,7 +215,7 @@ public final class KvCalls {
     };
   }
 
-  public static boolean creates(KvRequest operation) {
+  public static boolean mayCreateKey(KvRequest operation) {
     return operation instanceof KvRequest.Write write && write.operation().createsKey();
   }
 
@@ -238,7 +238,7 @@ public final class KvCalls {
     return switch (answer) {
       case KvAnswer.Failed(_, _, FailureCode code, OutcomeCode outcome, String message) ->
           new HttpProblem(
-              status(code), code.name(), outcome, code.retryable(), meta(answer), message);
+              status(code), code.name(), outcome, code.retryable(), responseMeta(answer), message);
       case KvAnswer.ConditionFailed _ ->
           notApplied(412, "PRECONDITION_FAILED", answer, Refusals.reason(answer));
       case KvAnswer.OutOfBounds _ ->
@@ -249,10 +249,10 @@ public final class KvCalls {
           KvAnswer.Found _,
           KvAnswer.Keys _,
           KvAnswer.Sums _,
-          KvAnswer.Counted _,
-          KvAnswer.Due _ ->
+          KvAnswer.KeyCounts _,
+          KvAnswer.DueKeys _ ->
           unexpected(answer);
-      case KvAnswer.Committed _, KvAnswer.OpFailed _, KvAnswer.Claimed _ -> unexpected(answer);
+      case KvAnswer.Committed _, KvAnswer.OpFailed _, KvAnswer.KeyReserved _ -> unexpected(answer);
     };
   }
 
@@ -261,14 +261,16 @@ public final class KvCalls {
     return problem(failed.cause()).ofOperation(failed.op(), Refusals.reason(txn, failed));
   }
 
-  private HttpProblem notApplied(int status, String code, KvAnswer answer, String sentence) {
-    return new HttpProblem(status, code, OutcomeCode.NOT_APPLIED, false, meta(answer), sentence);
+  private HttpProblem notApplied(int status, String code, KvAnswer answer, String detail) {
+    return new HttpProblem(
+        status, code, OutcomeCode.NOT_APPLIED, false, responseMeta(answer), detail);
   }
 
   /**
    * Returns the error for a result whose type does not match the request, which indicates a bug.
    */
   public HttpProblem unexpected(KvAnswer answer) {
-    return HttpProblem.internal(meta(answer), "the group's answer does not fit the request");
+    return HttpProblem.internal(
+        responseMeta(answer), "the group's answer does not fit the request");
   }
 }

@@ -2,8 +2,8 @@ package dev.flotilla.balancer.compat;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import dev.flotilla.balancer.admission.Permit;
 import dev.flotilla.balancer.calls.KvCalls;
-import dev.flotilla.balancer.gate.Permit;
 import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.JsonBody;
 import dev.flotilla.balancer.http.Routes.Route;
@@ -41,7 +41,7 @@ public final class RecordApi {
   private static final int MAX_BODY_BYTES = 1 << 20;
 
   private static final Logger LOG = LoggerFactory.getLogger(RecordApi.class);
-  private static final byte[] LAST = "records.last".getBytes(StandardCharsets.US_ASCII);
+  private static final byte[] COUNTER_KEY = "records.last".getBytes(StandardCharsets.US_ASCII);
 
   /** Limits retries when a record's key already exists. */
   private static final int MAX_ATTEMPTS = 64;
@@ -90,7 +90,7 @@ public final class RecordApi {
         if (put(permit, id, record) instanceof KvAnswer.Written written) {
           ObjectNode json = JsonBody.object().put("success", true).put("entryId", id);
           json.put("leader", calls.leaderOf(written.group()));
-          return WebResponse.json(200, json).meta(calls.meta(written));
+          return WebResponse.json(200, json).meta(calls.responseMeta(written));
         }
         skipRecordsAfter(permit, id);
       }
@@ -106,8 +106,8 @@ public final class RecordApi {
    * exponential search. This is needed for data in the earliest storage format (version 1), which
    * has records but no counter.
    */
-  private void skipRecordsAfter(Permit permit, long taken) {
-    long last = taken;
+  private void skipRecordsAfter(Permit permit, long existingId) {
+    long last = existingId;
     long step = 1;
     for (; step < MAX_STEP && exists(permit, last + step); step *= 2) {
       last += step;
@@ -115,10 +115,10 @@ public final class RecordApi {
     for (step /= 2; step > 0; step /= 2) {
       last += exists(permit, last + step) ? step : 0;
     }
-    if (last > taken) {
+    if (last > existingId) {
       // The bounds reject this if another balancer has moved the counter. The next attempt checks
       // again.
-      add(permit, last - taken, last, last);
+      add(permit, last - existingId, last, last);
     }
   }
 
@@ -171,7 +171,11 @@ public final class RecordApi {
 
   private KvAnswer add(Permit permit, long delta, long min, long max) {
     Command.Builder add = Command.newBuilder();
-    add.getAddBuilder().setKey(ByteString.copyFrom(LAST)).setDelta(delta).setMin(min).setMax(max);
+    add.getAddBuilder()
+        .setKey(ByteString.copyFrom(COUNTER_KEY))
+        .setDelta(delta)
+        .setMin(min)
+        .setMax(max);
     return calls.execute(permit, new KvRequest.Write(add), CallOptions.DEFAULT);
   }
 

@@ -36,7 +36,7 @@ public final class BalancerList implements AutoCloseable {
   private final String prefix;
   private final String clientUrl;
   private final Timer timer;
-  private final PeriodicTask listing;
+  private final PeriodicTask registrationTask;
   private final MetaFollower follower;
   private volatile List<String> clientUrls = List.of();
 
@@ -50,7 +50,7 @@ public final class BalancerList implements AutoCloseable {
     this.prefix = "balancers/" + group + "/";
     this.clientUrl = clientUrl;
     this.timer = timer;
-    this.listing = timer.tasks().named("etcd-member-list");
+    this.registrationTask = timer.tasks().named("etcd-member-list");
     this.follower =
         keys.follow(
             prefix,
@@ -76,7 +76,7 @@ public final class BalancerList implements AutoCloseable {
           int metaId = groups.stream().filter(GroupView::isMeta).findFirst().orElseThrow().id();
           EtcdStore meta = new EtcdStore(service, metaId, new EtcdIdentity(0, 0, clientUrl));
           BalancerList list = new BalancerList(meta, keys, group, clientUrl, environment.timer());
-          list.stayListed();
+          list.refreshRegistration();
           return list;
         });
   }
@@ -85,13 +85,14 @@ public final class BalancerList implements AutoCloseable {
     return clientUrls;
   }
 
-  private void stayListed() {
+  private void refreshRegistration() {
     if (!closed) {
       var _ =
-          listing
+          registrationTask
               .start(() -> lease == 0 ? register() : renew())
               .whenComplete((_, error) ->
-                  timer.after(error == null ? RENEW_NANOS : RETRY_NANOS, this::stayListed));
+                  timer.after(
+                      error == null ? RENEW_NANOS : RETRY_NANOS, this::refreshRegistration));
     }
   }
 
@@ -136,7 +137,7 @@ public final class BalancerList implements AutoCloseable {
   @Override
   public void close() {
     closed = true;
-    listing.close();
+    registrationTask.close();
     follower.close();
     if (lease != 0) {
       Command revoke =

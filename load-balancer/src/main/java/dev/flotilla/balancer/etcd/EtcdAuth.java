@@ -7,9 +7,9 @@ import dev.flotilla.balancer.access.AccessChangeException.Reason;
 import dev.flotilla.balancer.access.AccessChanges;
 import dev.flotilla.balancer.access.AccessControl;
 import dev.flotilla.balancer.access.AccessRules;
-import dev.flotilla.balancer.access.Level;
 import dev.flotilla.balancer.access.Principal;
-import dev.flotilla.balancer.gate.Permit;
+import dev.flotilla.balancer.access.Privilege;
+import dev.flotilla.balancer.admission.Permit;
 import dev.flotilla.balancer.http.JsonBody;
 import dev.flotilla.proto.access.v1.AccessTable;
 import dev.flotilla.proto.access.v1.KeyGrant;
@@ -58,10 +58,11 @@ record EtcdAuth(EtcdStore store, AccessControl access, MethodTable methods) {
   }
 
   void addMethods() {
-    methods.unary(AuthGrpc.getAuthenticateMethod(), this::authenticate);
-    change(AuthGrpc.getAuthEnableMethod(), _ -> new Change("enable", AccessChanges.enable()));
-    methods.unary(AuthGrpc.getAuthDisableMethod(), (_, call) -> disable(call));
-    methods.unary(AuthGrpc.getAuthStatusMethod(), (_, call) -> status(call));
+    methods.addUnary(AuthGrpc.getAuthenticateMethod(), this::authenticate);
+    addWriteMethod(
+        AuthGrpc.getAuthEnableMethod(), _ -> new Change("enable", AccessChanges.enable()));
+    methods.addUnary(AuthGrpc.getAuthDisableMethod(), (_, call) -> disable(call));
+    methods.addUnary(AuthGrpc.getAuthStatusMethod(), (_, call) -> status(call));
     addUserMethods();
     addRoleMethods();
   }
@@ -76,7 +77,7 @@ record EtcdAuth(EtcdStore store, AccessControl access, MethodTable methods) {
       return CompletableFuture.failedFuture(
           EtcdErrors.error(Status.FAILED_PRECONDITION, "authentication is not enabled"));
     }
-    return answer(
+    return toResponse(
         call,
         access
             .logIn(request.getName(), request.getPassword())
@@ -85,8 +86,8 @@ record EtcdAuth(EtcdStore store, AccessControl access, MethodTable methods) {
                 return AuthenticateResponse.newBuilder().setToken(token.get()).build();
               }
               // Truncated, because the name is untrusted input.
-              String reason = "wrong password for " + JsonBody.shortened(request.getName());
-              call.permit().audit().logInRefused(call.permit().caller(), reason);
+              String reason = "wrong password for " + JsonBody.truncate(request.getName());
+              call.permit().audit().logFailedLogin(call.permit().caller(), reason);
               throw EtcdErrors.error(
                   Status.INVALID_ARGUMENT, "authentication failed, invalid user ID or password");
             }));
@@ -94,8 +95,8 @@ record EtcdAuth(EtcdStore store, AccessControl access, MethodTable methods) {
 
   private CompletableFuture<AuthStatusResponse> status(EtcdCall call) {
     AccessRules rules = access.rules();
-    return rules.isKnown()
-        ? answer(
+    return rules.isLoaded()
+        ? toResponse(
             call,
             CompletableFuture.completedFuture(
                 AuthStatusResponse.newBuilder().setEnabled(!rules.isOpen()).build()))
@@ -105,24 +106,24 @@ record EtcdAuth(EtcdStore store, AccessControl access, MethodTable methods) {
   private CompletableFuture<AuthDisableResponse> disable(EtcdCall call) {
     AuthDisableResponse done = AuthDisableResponse.getDefaultInstance();
     return access.rules().isOpen()
-        ? answer(call, CompletableFuture.completedFuture(done))
+        ? toResponse(call, CompletableFuture.completedFuture(done))
         : apply(call, new Change("disable", AccessChanges.disable()), done);
   }
 
   // ---- users ----
 
   private void addUserMethods() {
-    read(AuthGrpc.getUserListMethod(), (_, _) -> false, (_, table) -> users(table));
-    read(
+    addReadMethod(AuthGrpc.getUserListMethod(), (_, _) -> false, (_, table) -> users(table));
+    addReadMethod(
         AuthGrpc.getUserGetMethod(),
         (request, caller) -> request.getName().equals(caller.getName()),
         (request, table) -> user(table, request.getName()));
-    change(AuthGrpc.getUserAddMethod(), this::addUser);
-    change(
+    addWriteMethod(AuthGrpc.getUserAddMethod(), this::addUser);
+    addWriteMethod(
         AuthGrpc.getUserDeleteMethod(),
         user ->
             new Change("remove-user " + user.getName(), AccessChanges.removeUser(user.getName())));
-    change(
+    addWriteMethod(
         AuthGrpc.getUserChangePasswordMethod(),
         user ->
             new Change(
@@ -130,13 +131,13 @@ record EtcdAuth(EtcdStore store, AccessControl access, MethodTable methods) {
                 access
                     .hash(user.getPassword())
                     .thenApply(hash -> AccessChanges.setPassword(user.getName(), hash))));
-    change(
+    addWriteMethod(
         AuthGrpc.getUserGrantRoleMethod(),
         grant ->
             new Change(
                 "grant-role " + grant.getUser() + " " + grant.getRole(),
                 AccessChanges.grantRole(grant.getUser(), grant.getRole())));
-    change(
+    addWriteMethod(
         AuthGrpc.getUserRevokeRoleMethod(),
         revoke ->
             new Change(
@@ -170,20 +171,20 @@ record EtcdAuth(EtcdStore store, AccessControl access, MethodTable methods) {
   // ---- roles ----
 
   private void addRoleMethods() {
-    read(AuthGrpc.getRoleListMethod(), (_, _) -> false, (_, table) -> roles(table));
-    read(
+    addReadMethod(AuthGrpc.getRoleListMethod(), (_, _) -> false, (_, table) -> roles(table));
+    addReadMethod(
         AuthGrpc.getRoleGetMethod(),
         (request, caller) -> caller.getRolesList().contains(request.getRole()),
         (request, table) -> role(table, request.getRole()));
-    change(
+    addWriteMethod(
         AuthGrpc.getRoleAddMethod(),
         role -> new Change("add-role " + role.getName(), AccessChanges.addRole(role.getName())));
-    change(
+    addWriteMethod(
         AuthGrpc.getRoleDeleteMethod(),
         role ->
             new Change("remove-role " + role.getRole(), AccessChanges.removeRole(role.getRole())));
-    change(AuthGrpc.getRoleGrantPermissionMethod(), EtcdAuth::grantPermission);
-    change(
+    addWriteMethod(AuthGrpc.getRoleGrantPermissionMethod(), EtcdAuth::grantPermission);
+    addWriteMethod(
         AuthGrpc.getRoleRevokePermissionMethod(),
         revoke ->
             new Change(
@@ -238,64 +239,64 @@ record EtcdAuth(EtcdStore store, AccessControl access, MethodTable methods) {
   /**
    * Registers a read-only method that is served from this balancer's copy of the access rules.
    *
-   * @param isOwn tests whether a request concerns the calling user, who then needs no administrator
-   *     privilege
+   * @param concernsCaller tests whether a request concerns the calling user, who then needs no
+   *     administrator privilege
    */
-  private <Q, A extends Message> void read(
+  private <Q, A extends Message> void addReadMethod(
       MethodDescriptor<Q, A> method,
-      BiPredicate<Q, User> isOwn,
+      BiPredicate<Q, User> concernsCaller,
       BiFunction<Q, AccessTable, A> response) {
-    methods.unary(
+    methods.addUnary(
         method,
         (request, call) -> {
           Permit permit = call.permit();
           // A certificate or JWT that carries its own roles may have the name of an unrelated user.
           Principal principal = permit.caller().principal();
-          boolean own =
+          boolean aboutCaller =
               principal != null
                   && principal.roles().isEmpty()
                   && access
                       .rules()
                       .user(principal.user())
-                      .filter(user -> isOwn.test(request, user))
+                      .filter(user -> concernsCaller.test(request, user))
                       .isPresent();
-          if (!own && !permit.permissions().includes(Level.ADMIN)) {
-            permit.audit().denied(permit.caller(), method.getFullMethodName(), List.of());
+          if (!aboutCaller && !permit.permissions().includes(Privilege.ADMIN)) {
+            permit.audit().logDenial(permit.caller(), method.getFullMethodName(), List.of());
             return CompletableFuture.failedFuture(EtcdErrors.permissionDenied());
           }
-          CompletableFuture<AccessTable> known =
+          CompletableFuture<AccessTable> currentTable =
               CompletableFuture.completedFuture(access.rules().table());
-          return answer(call, known.thenApply(table -> response.apply(request, table)));
+          return toResponse(call, currentTable.thenApply(table -> response.apply(request, table)));
         });
   }
 
   /** Registers a method that changes the access rules, and whose response has only a header. */
-  private <Q, A extends Message> void change(
+  private <Q, A extends Message> void addWriteMethod(
       MethodDescriptor<Q, A> method, Function<Q, Change> change) {
     A empty = method.parseResponse(InputStream.nullInputStream());
-    methods.unary(method, (request, call) -> apply(call, change.apply(request), empty));
+    methods.addUnary(method, (request, call) -> apply(call, change.apply(request), empty));
   }
 
   private <A extends Message> CompletableFuture<A> apply(EtcdCall call, Change change, A response) {
     Permit permit = call.permit();
-    if (permit.audit().refuses()) {
+    if (permit.audit().mustRejectActions()) {
       return CompletableFuture.failedFuture(
           EtcdErrors.error(Status.UNAVAILABLE, "the audit log cannot be written"));
     }
-    return answer(
+    return toResponse(
         call,
         change
             .change
             .thenCompose(access::change)
             .whenComplete((_, error) -> {
               String result = error == null ? "done" : String.valueOf(error(error).getMessage());
-              permit.audit().admin(permit.caller(), "access " + change.text, result);
+              permit.audit().logAdminAction(permit.caller(), "access " + change.text, result);
             })
             .thenApply(_ -> response));
   }
 
   /** Translates errors, and adds the header, which every response of this service has. */
-  private <A extends Message> CompletableFuture<A> answer(
+  private <A extends Message> CompletableFuture<A> toResponse(
       EtcdCall call, CompletableFuture<A> response) {
     return response
         .exceptionallyCompose(error -> CompletableFuture.failedFuture(error(error)))

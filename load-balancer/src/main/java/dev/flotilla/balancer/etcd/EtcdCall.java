@@ -1,8 +1,8 @@
 package dev.flotilla.balancer.etcd;
 
 import dev.flotilla.balancer.access.Principal;
-import dev.flotilla.balancer.gate.OpenOperation;
-import dev.flotilla.balancer.gate.Permit;
+import dev.flotilla.balancer.admission.Permit;
+import dev.flotilla.balancer.admission.TrackedOperation;
 import dev.flotilla.client.routing.CallOptions;
 import io.grpc.Context;
 import io.grpc.Deadline;
@@ -22,7 +22,7 @@ record EtcdCall(
     Permit permit,
     @Nullable Deadline deadline,
     boolean needsLeader,
-    @Nullable OpenOperation operation) {
+    @Nullable TrackedOperation operation) {
 
   /** The maximum time to wait for memory for a response. */
   private static final long MEMORY_WAIT_NANOS = 5_000_000_000L;
@@ -31,23 +31,25 @@ record EtcdCall(
     this(permit, deadline, needsLeader, null);
   }
 
-  EtcdCall of(OpenOperation open) {
-    return new EtcdCall(permit, deadline, needsLeader, open);
+  EtcdCall withOperation(TrackedOperation recorded) {
+    return new EtcdCall(permit, deadline, needsLeader, recorded);
   }
 
   /** Returns the call of the current gRPC context. */
   static EtcdCall current() {
-    Permit permit = Admission.PERMIT.get();
+    Permit permit = AdmissionInterceptor.PERMIT.get();
     if (permit == null) {
       throw new IllegalStateException("a client's call has not passed the gate");
     }
-    return new EtcdCall(permit, Context.current().getDeadline(), Admission.NEEDS_LEADER.get());
+    return new EtcdCall(
+        permit, Context.current().getDeadline(), AdmissionInterceptor.NEEDS_LEADER.get());
   }
 
   /** Returns the options for this call's next request to the group, with the remaining timeout. */
   CallOptions options() {
-    CallOptions left = deadline == null ? CallOptions.DEFAULT : new CallOptions(leftNanos(), null);
-    return operation == null ? left : operation.timed(left);
+    CallOptions remaining =
+        deadline == null ? CallOptions.DEFAULT : new CallOptions(remainingNanos(), null);
+    return operation == null ? remaining : operation.withTimer(remaining);
   }
 
   /** Returns the caller's user name, or an empty string if the caller is not authenticated. */
@@ -61,7 +63,7 @@ record EtcdCall(
    */
   CompletableFuture<@Nullable Void> reserve(int bytes) {
     return permit
-        .reserve(bytes, Math.min(leftNanos(), MEMORY_WAIT_NANOS))
+        .reserve(bytes, Math.min(remainingNanos(), MEMORY_WAIT_NANOS))
         .thenApply(reserved -> {
           if (!reserved) {
             throw EtcdErrors.tooManyRequests();
@@ -70,7 +72,7 @@ record EtcdCall(
         });
   }
 
-  long leftNanos() {
+  long remainingNanos() {
     return deadline == null
         ? Long.MAX_VALUE
         : Math.max(1, deadline.timeRemaining(TimeUnit.NANOSECONDS));

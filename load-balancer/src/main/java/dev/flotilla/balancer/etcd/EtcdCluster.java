@@ -17,11 +17,11 @@ record EtcdCluster(EtcdIdentity identity, HostCluster host) {
       "members are added and removed with the flotilla command";
 
   void addTo(MethodTable methods) {
-    methods.local(ClusterGrpc.getMemberListMethod(), _ -> memberList());
-    methods.refuse(ClusterGrpc.getMemberAddMethod(), _ -> EtcdErrors.unsupported(UNSUPPORTED));
-    methods.refuse(ClusterGrpc.getMemberRemoveMethod(), request -> refusal(request.getID()));
-    methods.refuse(ClusterGrpc.getMemberUpdateMethod(), request -> refusal(request.getID()));
-    methods.refuse(ClusterGrpc.getMemberPromoteMethod(), request -> refusal(request.getID()));
+    methods.addLocal(ClusterGrpc.getMemberListMethod(), _ -> memberList());
+    methods.addFailing(ClusterGrpc.getMemberAddMethod(), _ -> EtcdErrors.unsupported(UNSUPPORTED));
+    methods.addFailing(ClusterGrpc.getMemberRemoveMethod(), request -> refusal(request.getID()));
+    methods.addFailing(ClusterGrpc.getMemberUpdateMethod(), request -> refusal(request.getID()));
+    methods.addFailing(ClusterGrpc.getMemberPromoteMethod(), request -> refusal(request.getID()));
   }
 
   /** Returns the members, sorted by client URL. */

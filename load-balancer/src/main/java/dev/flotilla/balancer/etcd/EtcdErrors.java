@@ -61,8 +61,8 @@ final class EtcdErrors {
   }
 
   /** Returns the error for an etcd feature that this store does not implement. */
-  static StatusRuntimeException unsupported(String why) {
-    return error(Status.UNIMPLEMENTED, why);
+  static StatusRuntimeException unsupported(String reason) {
+    return error(Status.UNIMPLEMENTED, reason);
   }
 
   static StatusRuntimeException error(Status code, String text) {

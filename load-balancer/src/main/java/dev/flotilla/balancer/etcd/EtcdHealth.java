@@ -11,9 +11,10 @@ final class EtcdHealth {
   private EtcdHealth() {}
 
   static void addTo(MethodTable methods) {
-    methods.local(HealthGrpc.getCheckMethod(), EtcdHealth::check);
+    methods.addLocal(HealthGrpc.getCheckMethod(), EtcdHealth::check);
     // The stream stays open, because the health protocol uses it to report later status changes.
-    methods.open(HealthGrpc.getWatchMethod(), (request, client) -> client.onNext(status(request)));
+    methods.addObserverBased(
+        HealthGrpc.getWatchMethod(), (request, client) -> client.onNext(status(request)));
   }
 
   private static HealthCheckResponse check(HealthCheckRequest request) {

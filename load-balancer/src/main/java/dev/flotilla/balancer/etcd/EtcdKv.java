@@ -1,6 +1,6 @@
 package dev.flotilla.balancer.etcd;
 
-import dev.flotilla.balancer.gate.Gate;
+import dev.flotilla.balancer.admission.AdmissionControl;
 import dev.flotilla.balancer.watch.EventFeed;
 import dev.flotilla.client.routing.request.KvRequest.Consistency;
 import dev.flotilla.client.routing.request.MvccAnswer;
@@ -30,50 +30,50 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 
 /** etcd's KV service: reads, writes, transactions and compaction. */
-record EtcdKv(EtcdStore store, EventFeed feed, HostCluster cluster, SpaceReclaim space) {
+record EtcdKv(EtcdStore store, EventFeed feed, HostCluster cluster, SpaceReclaimer reclaimer) {
 
   /**
    * The memory to reserve for a transaction's response. This is the group's default size limit for
    * a result, which the last value may exceed.
    */
-  private static final int TXN_ANSWER_BYTES = 4 << 20;
+  private static final int TXN_RESPONSE_BYTES = 4 << 20;
 
   /**
    * Writes that return at most this many keys reserve no memory. This covers locks and
    * compare-and-swap loops, whose concurrency a reservation would limit severely.
    */
-  private static final int FEW_KEYS = 2;
+  private static final int MAX_UNRESERVED_KEYS = 2;
 
   void addTo(MethodTable methods) {
-    methods.unary(KVGrpc.getRangeMethod(), this::range);
-    methods.unary(KVGrpc.getPutMethod(), this::put);
-    methods.unary(KVGrpc.getDeleteRangeMethod(), this::deleteRange);
-    methods.unary(KVGrpc.getTxnMethod(), this::txn);
-    methods.unary(KVGrpc.getCompactMethod(), this::compact);
-    methods.unary(MigrationGrpc.getRaiseRevisionMethod(), this::raiseRevision);
+    methods.addUnary(KVGrpc.getRangeMethod(), this::range);
+    methods.addUnary(KVGrpc.getPutMethod(), this::put);
+    methods.addUnary(KVGrpc.getDeleteRangeMethod(), this::deleteRange);
+    methods.addUnary(KVGrpc.getTxnMethod(), this::txn);
+    methods.addUnary(KVGrpc.getCompactMethod(), this::compact);
+    methods.addUnary(MigrationGrpc.getRaiseRevisionMethod(), this::raiseRevision);
   }
 
   /**
    * Returns the frequently used methods that have a fast path which bypasses grpc-java. Requests
    * for key ranges do not qualify, because the size of their responses is unbounded.
    */
-  List<SmallCall.Method<?>> smallMethods(RecordedCalls records) {
+  List<FastPathCall.Method<?>> fastPathMethods(EtcdCallRecorder recorder) {
     return List.of(
-        new SmallCall.Method<>(
+        new FastPathCall.Method<>(
             KVGrpc.getRangeMethod(),
             RangeRequest.parser(),
             range -> range.getRangeEnd().isEmpty(),
-            records.recorded(KVGrpc.getRangeMethod(), this::range)),
-        new SmallCall.Method<>(
+            recorder.instrument(KVGrpc.getRangeMethod(), this::range)),
+        new FastPathCall.Method<>(
             KVGrpc.getPutMethod(),
             PutRequest.parser(),
             _ -> true,
-            records.recorded(KVGrpc.getPutMethod(), this::put)),
-        new SmallCall.Method<>(
+            recorder.instrument(KVGrpc.getPutMethod(), this::put)),
+        new FastPathCall.Method<>(
             KVGrpc.getTxnMethod(),
             TxnRequest.parser(),
             txn -> !anyOperation(txn, EtcdKv::hasRangeEnd),
-            records.recorded(KVGrpc.getTxnMethod(), this::txn)));
+            recorder.instrument(KVGrpc.getTxnMethod(), this::txn)));
   }
 
   private static boolean hasRangeEnd(RequestOp operation) {
@@ -101,7 +101,7 @@ record EtcdKv(EtcdStore store, EventFeed feed, HostCluster cluster, SpaceReclaim
   }
 
   CompletableFuture<TxnResponse> txn(TxnRequest txn, EtcdCall call) {
-    boolean writes = anyOperation(txn, one -> one.hasRequestPut() || one.hasRequestDeleteRange());
+    boolean writes = anyOperation(txn, op -> op.hasRequestPut() || op.hasRequestDeleteRange());
     return writes ? write(txn, call) : read(txn, call);
   }
 
@@ -115,25 +115,25 @@ record EtcdKv(EtcdStore store, EventFeed feed, HostCluster cluster, SpaceReclaim
    * earlier responses exceed the memory limit.
    */
   private CompletableFuture<TxnResponse> write(TxnRequest txn, EtcdCall call) {
-    long keys = returnedKeys(txn);
-    int reserved = keys > FEW_KEYS ? TXN_ANSWER_BYTES : 0;
+    long keys = maxReturnedKeys(txn);
+    int reserved = keys > MAX_UNRESERVED_KEYS ? TXN_RESPONSE_BYTES : 0;
     CompletableFuture<MvccAnswer.Executed> executed =
         keys == 0
             ? store.execute(txn, call)
             : call.reserve(reserved).thenCompose(_ -> store.execute(txn, call));
     return executed.thenApply(answer -> {
       int bytes = keys == 0 ? 0 : answer.result().getSerializedSize();
-      call.permit().settle(reserved, bytes <= Gate.SMALL_BYTES ? 0 : bytes);
+      call.permit().adjustReservation(reserved, bytes <= AdmissionControl.SMALL_BYTES ? 0 : bytes);
       return answer.result().getTxn().toBuilder().setHeader(store.header(answer)).build();
     });
   }
 
   /** Returns an upper bound on the number of keys in the response. */
-  private static long returnedKeys(TxnRequest txn) {
-    return Math.max(returnedKeys(txn.getSuccessList()), returnedKeys(txn.getFailureList()));
+  private static long maxReturnedKeys(TxnRequest txn) {
+    return Math.max(maxReturnedKeys(txn.getSuccessList()), maxReturnedKeys(txn.getFailureList()));
   }
 
-  private static long returnedKeys(List<RequestOp> branch) {
+  private static long maxReturnedKeys(List<RequestOp> branch) {
     long keys = 0;
     for (RequestOp operation : branch) {
       long selected = hasRangeEnd(operation) ? Integer.MAX_VALUE : 1;
@@ -147,7 +147,7 @@ record EtcdKv(EtcdStore store, EventFeed feed, HostCluster cluster, SpaceReclaim
             case REQUEST_PUT -> operation.getRequestPut().getPrevKv() ? 1 : 0;
             case REQUEST_DELETE_RANGE ->
                 operation.getRequestDeleteRange().getPrevKv() ? selected : 0;
-            case REQUEST_TXN -> returnedKeys(operation.getRequestTxn());
+            case REQUEST_TXN -> maxReturnedKeys(operation.getRequestTxn());
             case REQUEST_NOT_SET -> 0;
           };
     }
@@ -159,14 +159,14 @@ record EtcdKv(EtcdStore store, EventFeed feed, HostCluster cluster, SpaceReclaim
     boolean serializable =
         anyOperation(txn, RequestOp::hasRequestRange)
             && !anyOperation(
-                txn, one -> one.hasRequestRange() && !one.getRequestRange().getSerializable());
+                txn, op -> op.hasRequestRange() && !op.getRequestRange().getSerializable());
     MvccRequest.Read request =
         new MvccRequest.Read(
             store.group(),
             Query.newBuilder().setTxn(txn).build(),
             serializable ? Consistency.STALE : Consistency.LINEARIZABLE,
             0,
-            anyOperation(txn, one -> !one.getRequestRange().getRangeEnd().isEmpty()));
+            anyOperation(txn, op -> !op.getRequestRange().getRangeEnd().isEmpty()));
     return readWithMemory(request, call, 0)
         .thenApply(
             answer -> answer.result().getTxn().toBuilder().setHeader(store.header(answer)).build());
@@ -182,7 +182,7 @@ record EtcdKv(EtcdStore store, EventFeed feed, HostCluster cluster, SpaceReclaim
         .read(request, call)
         .thenCompose(answer -> {
           int bytes = answer.result().getSerializedSize();
-          if (bytes <= Math.max(Gate.SMALL_BYTES, reservedBytes)
+          if (bytes <= Math.max(AdmissionControl.SMALL_BYTES, reservedBytes)
               || call.permit().tryReserve(bytes - reservedBytes)) {
             return CompletableFuture.completedFuture(answer);
           }
@@ -207,11 +207,11 @@ record EtcdKv(EtcdStore store, EventFeed feed, HostCluster cluster, SpaceReclaim
 
   private CompletableFuture<CompactionResponse> compact(CompactionRequest request, EtcdCall call) {
     Compact.Builder compact = Compact.newBuilder().setRevision(request.getRevision());
-    return feed.reach(request.getRevision())
+    return feed.awaitRevision(request.getRevision())
         .thenCompose(_ -> store.execute(Command.newBuilder().setCompact(compact).build(), call))
         .thenCompose(answer ->
             request.getPhysical()
-                ? space.awaitRemoval(call).thenApply(_ -> answer)
+                ? reclaimer.awaitRemoval(call).thenApply(_ -> answer)
                 : CompletableFuture.completedFuture(answer))
         .thenApply(
             answer -> CompactionResponse.newBuilder().setHeader(store.header(answer)).build());
@@ -223,7 +223,7 @@ record EtcdKv(EtcdStore store, EventFeed feed, HostCluster cluster, SpaceReclaim
    */
   private CompletableFuture<RaiseRevisionResponse> raiseRevision(
       RaiseRevision request, EtcdCall call) {
-    if (cluster.level() < Levels.V0_2) {
+    if (cluster.featureLevel() < Levels.V0_2) {
       return CompletableFuture.failedFuture(
           EtcdErrors.error(
               Status.FAILED_PRECONDITION,

@@ -38,13 +38,13 @@ final class EtcdLease {
   }
 
   void addTo(MethodTable methods) {
-    methods.unary(LeaseGrpc.getLeaseGrantMethod(), this::grant);
-    methods.unary(LeaseGrpc.getLeaseRevokeMethod(), this::revoke);
-    methods.unary(LeaseGrpc.getLeaseTimeToLiveMethod(), this::timeToLive);
-    methods.unary(
+    methods.addUnary(LeaseGrpc.getLeaseGrantMethod(), this::grant);
+    methods.addUnary(LeaseGrpc.getLeaseRevokeMethod(), this::revoke);
+    methods.addUnary(LeaseGrpc.getLeaseTimeToLiveMethod(), this::timeToLive);
+    methods.addUnary(
         LeaseGrpc.getLeaseLeasesMethod(),
         (_, call) -> list(call, ListLeases.newBuilder(), LeaseLeasesResponse.newBuilder()));
-    methods.stream(
+    methods.addBidiStreaming(
         LeaseGrpc.getLeaseKeepAliveMethod(),
         client -> new KeepAliveStream(renewals, calls, client));
   }
@@ -77,12 +77,12 @@ final class EtcdLease {
   }
 
   private CompletableFuture<LeaseTimeToLiveResponse> describe(
-      EtcdCall call, GetLease.Builder from, LeaseTimeToLiveResponse.Builder response) {
+      EtcdCall call, GetLease.Builder pageQuery, LeaseTimeToLiveResponse.Builder response) {
     return store
-        .read(Query.newBuilder().setLease(from).build(), call)
+        .read(Query.newBuilder().setLease(pageQuery).build(), call)
         .thenCompose(answer -> {
           LeaseInfo lease = answer.result().getLease();
-          store.leaseRights(call).requireOwner(lease);
+          store.leasePermissions(call).requireOwner(lease);
           response
               .setHeader(store.header(answer))
               .setTTL(lease.getGrantedSeconds() == 0 ? -1 : lease.getRemainingSeconds())
@@ -90,34 +90,34 @@ final class EtcdLease {
               .addAllKeys(lease.getKeysList());
           if (!lease.getMore()) {
             store
-                .leaseRights(call)
+                .leasePermissions(call)
                 .requireKeys(response.getKeysList(), call.permit().permissions()::mayRead);
             return CompletableFuture.completedFuture(response.build());
           }
-          from.setAfterKey(lease.getKeysList().getLast());
-          return call.reserve(PAGE_BYTES).thenCompose(_ -> describe(call, from, response));
+          pageQuery.setAfterKey(lease.getKeysList().getLast());
+          return call.reserve(PAGE_BYTES).thenCompose(_ -> describe(call, pageQuery, response));
         });
   }
 
   private CompletableFuture<LeaseLeasesResponse> list(
-      EtcdCall call, ListLeases.Builder from, LeaseLeasesResponse.Builder response) {
+      EtcdCall call, ListLeases.Builder pageQuery, LeaseLeasesResponse.Builder response) {
     return store
-        .read(Query.newBuilder().setLeases(from).build(), call)
+        .read(Query.newBuilder().setLeases(pageQuery).build(), call)
         .thenCompose(answer -> {
           LeasePage page = answer.result().getLeases();
           response.setHeader(store.header(answer));
-          return addOwn(call, page, response)
+          return addVisibleLeases(call, page, response)
               .thenCompose(_ -> {
                 if (!page.getMore()) {
                   return CompletableFuture.completedFuture(response.build());
                 }
-                from.setAfter(true).setAfterId(page.getIdsList().getLast());
-                return call.reserve(PAGE_BYTES).thenCompose(_ -> list(call, from, response));
+                pageQuery.setAfter(true).setAfterId(page.getIdsList().getLast());
+                return call.reserve(PAGE_BYTES).thenCompose(_ -> list(call, pageQuery, response));
               });
         });
   }
 
-  private CompletableFuture<?> addOwn(
+  private CompletableFuture<?> addVisibleLeases(
       EtcdCall call, LeasePage page, LeaseLeasesResponse.Builder response) {
     CompletableFuture<?> added = CompletableFuture.completedFuture(true);
     for (int i = 0; i < page.getIdsCount(); i++) {
@@ -125,9 +125,9 @@ final class EtcdLease {
       int index = i;
       added =
           added
-              .thenCompose(_ -> store.leaseRights(call).isListed(page, index))
-              .thenAccept(own -> {
-                if (own) {
+              .thenCompose(_ -> store.leasePermissions(call).isVisible(page, index))
+              .thenAccept(visible -> {
+                if (visible) {
                   response.addLeases(LeaseStatus.newBuilder().setID(id));
                 }
               });

@@ -37,13 +37,13 @@ final class EtcdLocks {
   }
 
   void addTo(MethodTable methods) {
-    methods.waiting(LockGrpc.getLockMethod(), this::lock);
-    methods.unary(LockGrpc.getUnlockMethod(), withLockErrors(this::unlock));
-    methods.waiting(ElectionGrpc.getCampaignMethod(), this::campaign);
-    methods.unary(ElectionGrpc.getProclaimMethod(), withLockErrors(this::proclaim));
-    methods.unary(ElectionGrpc.getResignMethod(), withLockErrors(this::resign));
-    methods.unary(ElectionGrpc.getLeaderMethod(), withLockErrors(this::leader));
-    methods.open(
+    methods.addLockMethod(LockGrpc.getLockMethod(), this::lock);
+    methods.addUnary(LockGrpc.getUnlockMethod(), withLockErrors(this::unlock));
+    methods.addLockMethod(ElectionGrpc.getCampaignMethod(), this::campaign);
+    methods.addUnary(ElectionGrpc.getProclaimMethod(), withLockErrors(this::proclaim));
+    methods.addUnary(ElectionGrpc.getResignMethod(), withLockErrors(this::resign));
+    methods.addUnary(ElectionGrpc.getLeaderMethod(), withLockErrors(this::leader));
+    methods.addObserverBased(
         ElectionGrpc.getObserveMethod(),
         (request, client) -> new LeaderObserver(queues.calls, request.getName(), client));
   }
@@ -51,7 +51,7 @@ final class EtcdLocks {
   private static <Q, A> UnaryHandler<Q, A> withLockErrors(UnaryHandler<Q, A> handler) {
     return (request, call) ->
         handler
-            .answer(request, call)
+            .handle(request, call)
             .exceptionallyCompose(
                 error -> CompletableFuture.failedFuture(EtcdErrors.ofLock(error, call)));
   }
@@ -100,9 +100,9 @@ final class EtcdLocks {
 
   private CompletableFuture<ProclaimResponse> proclaim(ProclaimRequest request, EtcdCall call) {
     LeaderKey leader = request.getLeader();
-    return ifLeader(
+    return executeAsLeader(
             request.hasLeader(),
-            LockKeys.proclaim(leader.getKey(), term(leader), request.getValue()),
+            LockKeys.proclaim(leader.getKey(), expectedCreateRevision(leader), request.getValue()),
             call)
         .thenApply(answer -> {
           if (!answer.result().getTxn().getSucceeded()) {
@@ -116,15 +116,15 @@ final class EtcdLocks {
   private CompletableFuture<ResignResponse> resign(ResignRequest request, EtcdCall call) {
     LeaderKey leader = request.getLeader();
     TxnRequest.Builder delete =
-        LockKeys.ifCreatedAt(leader.getKey(), term(leader))
+        LockKeys.ifCreatedAt(leader.getKey(), expectedCreateRevision(leader))
             .addSuccess(LockKeys.delete(leader.getKey()));
-    return ifLeader(request.hasLeader(), delete, call)
+    return executeAsLeader(request.hasLeader(), delete, call)
         .thenApply(answer -> ResignResponse.newBuilder().setHeader(store.header(answer)).build());
   }
 
-  private CompletableFuture<MvccAnswer.Executed> ifLeader(
-      boolean given, TxnRequest.Builder txn, EtcdCall call) {
-    if (!given) {
+  private CompletableFuture<MvccAnswer.Executed> executeAsLeader(
+      boolean hasLeaderField, TxnRequest.Builder txn, EtcdCall call) {
+    if (!hasLeaderField) {
       return CompletableFuture.failedFuture(
           EtcdErrors.unknown("\"leader\" field must be provided"));
     }
@@ -135,12 +135,12 @@ final class EtcdLocks {
    * Returns the create revision that the leader's key must have. Revision 0 would match a missing
    * key, so it is replaced by -1, which never matches.
    */
-  private static long term(LeaderKey leader) {
+  private static long expectedCreateRevision(LeaderKey leader) {
     return leader.getRev() == 0 ? -1 : leader.getRev();
   }
 
   private CompletableFuture<LeaderResponse> leader(LeaderRequest request, EtcdCall call) {
-    return LockQueues.holder(store, call, request.getName(), 0)
+    return LockQueues.readHolder(store, call, request.getName(), 0)
         .thenApply(range -> {
           if (range.getKvsCount() == 0) {
             throw EtcdErrors.unknown("election: no leader");

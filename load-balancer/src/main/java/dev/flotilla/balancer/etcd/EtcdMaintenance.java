@@ -17,23 +17,23 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /** etcd's Maintenance service: status, hashes, alarms and defragmentation. */
-record EtcdMaintenance(EtcdStore store, EtcdCluster cluster, SpaceReclaim space) {
+record EtcdMaintenance(EtcdStore store, EtcdCluster cluster, SpaceReclaimer space) {
 
   void addTo(MethodTable methods) {
-    methods.unary(MaintenanceGrpc.getStatusMethod(), (_, call) -> readStatus(call::options));
-    methods.unary(
+    methods.addUnary(MaintenanceGrpc.getStatusMethod(), (_, call) -> readStatus(call::options));
+    methods.addUnary(
         MaintenanceGrpc.getHashMethod(),
         (_, call) -> store.state(call.options()).thenApply(this::hashAll));
-    methods.unary(
+    methods.addUnary(
         MaintenanceGrpc.getHashKVMethod(),
         (request, call) ->
             store.state(call.options()).thenApply(state -> hashAt(request.getRevision(), state)));
-    methods.local(MaintenanceGrpc.getAlarmMethod(), this::alarm);
-    methods.unary(
+    methods.addLocal(MaintenanceGrpc.getAlarmMethod(), this::alarm);
+    methods.addUnary(
         MaintenanceGrpc.getDefragmentMethod(),
         (_, call) ->
             space.defragment(call).thenApply(_ -> DefragmentResponse.getDefaultInstance()));
-    methods.refuse(
+    methods.addFailing(
         MaintenanceGrpc.getMoveLeaderMethod(),
         request ->
             cluster.isMember(request.getTargetID())
@@ -81,10 +81,10 @@ record EtcdMaintenance(EtcdStore store, EtcdCluster cluster, SpaceReclaim space)
     if (request.getAction() == AlarmRequest.AlarmAction.ACTIVATE) {
       throw EtcdErrors.unsupported("alarms cannot be raised by hand");
     }
-    boolean asked =
+    boolean listsAlarms =
         request.getAction() == AlarmRequest.AlarmAction.GET
             && request.getAlarm() != AlarmType.CORRUPT;
-    return AlarmResponse.newBuilder().addAllAlarms(asked ? alarms() : List.of()).build();
+    return AlarmResponse.newBuilder().addAllAlarms(listsAlarms ? alarms() : List.of()).build();
   }
 
   private List<AlarmMember> alarms() {
@@ -101,13 +101,13 @@ record EtcdMaintenance(EtcdStore store, EtcdCluster cluster, SpaceReclaim space)
     return HashResponse.newBuilder().setHeader(store.header(state)).setHash(hash(state)).build();
   }
 
-  private HashKVResponse hashAt(long wanted, MvccAnswer.Read state) {
+  private HashKVResponse hashAt(long revision, MvccAnswer.Read state) {
     long newest = state.result().getRevision();
-    if (wanted > newest) {
+    if (revision > newest) {
       throw EtcdErrors.of(Status.STATUS_FUTURE_REVISION, "");
     }
-    if (wanted > 0 && wanted < newest) {
-      throw wanted < state.result().getCompactRevision()
+    if (revision > 0 && revision < newest) {
+      throw revision < state.result().getCompactRevision()
           ? EtcdErrors.compacted()
           : EtcdErrors.unsupported("only the newest revision has a hash");
     }

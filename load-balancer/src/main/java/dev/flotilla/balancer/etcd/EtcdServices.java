@@ -42,7 +42,7 @@ public final class EtcdServices implements AutoCloseable {
   private final LockQueues queues;
   private final SnapshotCalls snapshots;
   private final List<ServerServiceDefinition> definitions;
-  private final List<SmallCall.Method<?>> smallMethods;
+  private final List<FastPathCall.Method<?>> fastPathMethods;
 
   /**
    * Creates the services.
@@ -69,20 +69,21 @@ public final class EtcdServices implements AutoCloseable {
     this.queues = new LockQueues(calls);
     this.host = host;
     EtcdCluster cluster = new EtcdCluster(store.identity(), host);
-    SpaceReclaim space = new SpaceReclaim(store, host, environment.timer());
-    this.maintenance = new EtcdMaintenance(store, cluster, space);
+    SpaceReclaimer reclaimer = new SpaceReclaimer(store, host, environment.timer());
+    this.maintenance = new EtcdMaintenance(store, cluster, reclaimer);
     this.snapshots = new SnapshotCalls(store, host, clusterId);
-    RecordedCalls records = new RecordedCalls(group);
-    MethodTable methods = new MethodTable(records);
-    EtcdKv kv = new EtcdKv(store, calls.feed, host, space);
+    EtcdCallRecorder recorder = new EtcdCallRecorder(group);
+    MethodTable methods = new MethodTable(recorder);
+    EtcdKv kv = new EtcdKv(store, calls.feed, host, reclaimer);
     kv.addTo(methods);
-    this.smallMethods = kv.smallMethods(records);
-    methods.stream(WatchGrpc.getWatchMethod(), client -> watch(client, network));
+    this.fastPathMethods = kv.fastPathMethods(recorder);
+    methods.addBidiStreaming(WatchGrpc.getWatchMethod(), client -> watch(client, network));
     new EtcdLease(calls).addTo(methods);
     new EtcdLocks(queues).addTo(methods);
     cluster.addTo(methods);
     maintenance.addTo(methods);
-    methods.open(MaintenanceGrpc.getSnapshotMethod(), (_, client) -> snapshots.save(client));
+    methods.addObserverBased(
+        MaintenanceGrpc.getSnapshotMethod(), (_, client) -> snapshots.save(client));
     new EtcdAuth(store, access, methods).addMethods();
     EtcdHealth.addTo(methods);
     this.definitions = methods.definitions();
@@ -90,8 +91,8 @@ public final class EtcdServices implements AutoCloseable {
 
   private WatchStream watch(StreamObserver<WatchResponse> client, Network network) {
     Attributes connection = CallAttributes.current();
-    ReplyBudget.Account unread = network.replies().open(() -> network.disconnect(connection));
-    return new WatchStream(calls, EtcdCall.current(), client, unread);
+    ReplyBudget.Account replyMemory = network.replies().open(() -> network.disconnect(connection));
+    return new WatchStream(calls, EtcdCall.current(), client, replyMemory);
   }
 
   /** Whether a linearizable read of a key succeeds. */
@@ -120,8 +121,8 @@ public final class EtcdServices implements AutoCloseable {
   }
 
   /** Returns the methods whose small requests have a fast path that bypasses grpc-java. */
-  public List<SmallCall.Method<?>> smallMethods() {
-    return smallMethods;
+  public List<FastPathCall.Method<?>> fastPathMethods() {
+    return fastPathMethods;
   }
 
   /**

@@ -1,6 +1,6 @@
 package dev.flotilla.balancer.etcd;
 
-import dev.flotilla.balancer.lease.LeaseRights;
+import dev.flotilla.balancer.lease.LeasePermissions;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest.Consistency;
@@ -55,13 +55,13 @@ record EtcdStore(MvccService service, int group, EtcdIdentity identity) {
   }
 
   CompletableFuture<MvccAnswer.Executed> execute(Command command, EtcdCall call) {
-    Command owned =
+    Command withOwner =
         command.hasGrantLease()
             ? command.toBuilder()
                 .setGrantLease(command.getGrantLease().toBuilder().setOwner(call.user()))
                 .build()
             : command;
-    return authorise(owned, call).thenCompose(_ -> execute(owned, call.options()));
+    return authorise(withOwner, call).thenCompose(_ -> execute(withOwner, call.options()));
   }
 
   CompletableFuture<MvccAnswer.Executed> execute(TxnRequest txn, EtcdCall call) {
@@ -73,16 +73,16 @@ record EtcdStore(MvccService service, int group, EtcdIdentity identity) {
    * permission is denied.
    */
   CompletableFuture<?> authorise(Command command, EtcdCall call) {
-    KvAnswer.Failed refused = call.permit().decide(new MvccRequest.Execute(group, command));
+    KvAnswer.Failed refused = call.permit().authorize(new MvccRequest.Execute(group, command));
     return refused == null
-        ? leaseRights(call).check(command, command.hasRevokeLease())
+        ? leasePermissions(call).check(command, command.hasRevokeLease())
         : CompletableFuture.failedFuture(EtcdErrors.ofQuery(refused));
   }
 
-  LeaseRights leaseRights(EtcdCall call) {
-    return new LeaseRights(
+  LeasePermissions leasePermissions(EtcdCall call) {
+    return new LeasePermissions(
         call.permit(),
-        new LeaseRights.Protocol() {
+        new LeasePermissions.Protocol() {
           @Override
           public CompletableFuture<MvccAnswer.Read> read(Query query) {
             return EtcdStore.this.read(query, call.options());
@@ -110,7 +110,7 @@ record EtcdStore(MvccService service, int group, EtcdIdentity identity) {
   }
 
   CompletableFuture<MvccAnswer.Read> read(MvccRequest.Read request, EtcdCall call) {
-    KvAnswer.Failed refused = call.permit().decide(request);
+    KvAnswer.Failed refused = call.permit().authorize(request);
     return refused == null
         ? read(request, call.options())
         : CompletableFuture.failedFuture(EtcdErrors.ofQuery(refused));

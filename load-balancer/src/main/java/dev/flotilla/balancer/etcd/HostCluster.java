@@ -18,7 +18,7 @@ public interface HostCluster {
    * Returns the feature level, the cluster-wide version that enables new formats. See {@link
    * dev.flotilla.proto.level.Levels}.
    */
-  int level();
+  int featureLevel();
 
   /** Whether the group refuses writes because its leader's disk is full. */
   boolean isDiskFull();

@@ -1,6 +1,6 @@
 package dev.flotilla.balancer.etcd;
 
-import dev.flotilla.balancer.access.Level;
+import dev.flotilla.balancer.access.Privilege;
 import dev.flotilla.proto.etcd.v3.LeaseKeepAliveRequest;
 import dev.flotilla.proto.etcd.v3.LeaseKeepAliveResponse;
 import io.grpc.Status;
@@ -25,19 +25,19 @@ final class KeepAliveStream extends OpenCall<LeaseKeepAliveResponse>
    * The maximum number of leases whose ownership check is cached. Checking any other lease costs a
    * read.
    */
-  private static final int MAX_REMEMBERED = 1_000;
+  private static final int MAX_CACHED_LEASES = 1_000;
 
   private final LeaseRenewals renewals;
   private final Deque<Long> waiting = new ArrayDeque<>();
-  private final SequencedSet<Long> own = new LinkedHashSet<>();
+  private final SequencedSet<Long> ownedLeases = new LinkedHashSet<>();
 
   /** Whether the owner of a lease is being read. */
-  private boolean checking;
+  private boolean checkingOwner;
 
   private int unanswered;
 
   /** Flow-control credits held back until the client reads more responses. */
-  private int withheld;
+  private int withheldCredits;
 
   private boolean halfClosed;
 
@@ -45,7 +45,7 @@ final class KeepAliveStream extends OpenCall<LeaseKeepAliveResponse>
       LeaseRenewals renewals, OpenCalls calls, StreamObserver<LeaseKeepAliveResponse> observer) {
     super(calls, EtcdCall.current(), observer);
     this.renewals = renewals;
-    client.setOnReadyHandler(() -> loop.execute(this::allowWithheld));
+    client.setOnReadyHandler(() -> loop.execute(this::releaseCredits));
     client.disableAutoRequest();
     client.request(MAX_STREAM_RENEWALS);
     loop.execute(() -> calls.add(this));
@@ -55,7 +55,7 @@ final class KeepAliveStream extends OpenCall<LeaseKeepAliveResponse>
   public void onNext(LeaseKeepAliveRequest request) {
     long lease = request.getID();
     loop.execute(() -> {
-      if (!ended && !call.permit().permissions().includes(Level.USER)) {
+      if (!ended && !call.permit().permissions().includes(Privilege.USER)) {
         fail(EtcdErrors.invalidToken().getStatus());
       } else if (!ended) {
         unanswered++;
@@ -70,27 +70,28 @@ final class KeepAliveStream extends OpenCall<LeaseKeepAliveResponse>
    * the stream's other renewals can continue.
    */
   private void renewWaiting() {
-    while (!checking && !ended && !waiting.isEmpty()) {
+    while (!checkingOwner && !ended && !waiting.isEmpty()) {
       long lease = waiting.remove();
-      if (store.leaseRights(call).mayUseAll() || own.contains(lease)) {
+      if (store.leasePermissions(call).mayUseAll() || ownedLeases.contains(lease)) {
         renew(lease, true);
       } else {
-        checking = true;
+        checkingOwner = true;
         loop.whenDone(
-            store.leaseRights(call).isOwn(lease), (isOwn, error) -> checked(lease, isOwn, error));
+            store.leasePermissions(call).isOwnedByCaller(lease),
+            (isOwner, error) -> onOwnerChecked(lease, isOwner, error));
       }
     }
   }
 
-  private void checked(long lease, @Nullable Boolean isOwn, @Nullable Throwable error) {
-    checking = false;
+  private void onOwnerChecked(long lease, @Nullable Boolean isOwner, @Nullable Throwable error) {
+    checkingOwner = false;
     if (error != null) {
       fail(EtcdErrors.statusOf(error));
       return;
     }
-    boolean permitted = Objects.requireNonNull(isOwn);
-    if (permitted && own.add(lease) && own.size() > MAX_REMEMBERED) {
-      own.removeFirst();
+    boolean permitted = Objects.requireNonNull(isOwner);
+    if (permitted && ownedLeases.add(lease) && ownedLeases.size() > MAX_CACHED_LEASES) {
+      ownedLeases.removeFirst();
     }
     renew(lease, permitted);
     renewWaiting();
@@ -105,32 +106,32 @@ final class KeepAliveStream extends OpenCall<LeaseKeepAliveResponse>
               if (error != null) {
                 fail(EtcdErrors.statusOf(error));
               } else if (!ended) {
-                answer(answer.toBuilder().setID(lease).build());
+                respond(answer.toBuilder().setID(lease).build());
               }
             });
   }
 
   @Override
   void tick(long nowNanos) {
-    if (!call.permit().permissions().includes(Level.USER)) {
+    if (!call.permit().permissions().includes(Privilege.USER)) {
       fail(EtcdErrors.invalidToken().getStatus());
     }
   }
 
-  private void answer(LeaseKeepAliveResponse answer) {
+  private void respond(LeaseKeepAliveResponse answer) {
     client.onNext(answer);
     unanswered--;
-    withheld++;
+    withheldCredits++;
     if (client.isReady()) {
-      allowWithheld();
+      releaseCredits();
     }
     completeIfDone();
   }
 
-  private void allowWithheld() {
-    if (withheld > 0) {
-      client.request(withheld);
-      withheld = 0;
+  private void releaseCredits() {
+    if (withheldCredits > 0) {
+      client.request(withheldCredits);
+      withheldCredits = 0;
     }
   }
 

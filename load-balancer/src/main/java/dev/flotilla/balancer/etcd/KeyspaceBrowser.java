@@ -1,7 +1,7 @@
 package dev.flotilla.balancer.etcd;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.balancer.gate.Permit;
+import dev.flotilla.balancer.admission.Permit;
 import dev.flotilla.client.lock.LockKeys;
 import dev.flotilla.client.routing.request.KvRequest.Consistency;
 import dev.flotilla.client.routing.request.MvccRequest;
@@ -34,9 +34,9 @@ public final class KeyspaceBrowser {
   private static final int PAGE_BYTES = 1 << 20;
 
   /** The maximum number of keys to scan for one page of locks, which have no index. */
-  private static final int SEARCHED_KEYS = 10_000;
+  private static final int MAX_SCANNED_KEYS = 10_000;
 
-  private static final int SHOWN_KEYS_OF_LEASE = 5;
+  private static final int MAX_KEYS_PER_LEASE = 5;
 
   /**
    * A page of results.
@@ -97,7 +97,7 @@ public final class KeyspaceBrowser {
 
   /** Lists locks and elections. Each appears on the page that covers its holder's key. */
   public Page<LockEntry, ByteString> locks(KeyInterval range, int limit) {
-    Page<KeyValue, ByteString> searched = read(range, SEARCHED_KEYS, true);
+    Page<KeyValue, ByteString> searched = read(range, MAX_SCANNED_KEYS, true);
     Map<ByteString, Optional<LockEntry>> byName = new HashMap<>();
     List<LockEntry> locks = new ArrayList<>();
     for (KeyValue kv : searched.items()) {
@@ -109,7 +109,7 @@ public final class KeyspaceBrowser {
         return new Page<>(locks, kv.getKey());
       }
       byName
-          .computeIfAbsent(name, this::lock)
+          .computeIfAbsent(name, this::readLock)
           .filter(lock -> lock.holder().getKey().equals(kv.getKey()))
           .ifPresent(locks::add);
     }
@@ -117,7 +117,7 @@ public final class KeyspaceBrowser {
   }
 
   /** Reads a lock's holder and counts its waiters. Returns empty if the lock has been released. */
-  private Optional<LockEntry> lock(ByteString name) {
+  private Optional<LockEntry> readLock(ByteString name) {
     // Only the holder is kept, so a child permit releases the memory used for the other contenders.
     try (Permit permit = call.permit().sequentialChild()) {
       EtcdCall step = new EtcdCall(permit, null, true);
@@ -149,11 +149,11 @@ public final class KeyspaceBrowser {
       LeasePage page =
           await(store.read(Query.newBuilder().setLeases(list).build(), call)).result().getLeases();
       for (int i = 0; i < page.getIdsCount(); i++) {
-        if (await(store.leaseRights(call).isListed(page, i))) {
+        if (await(store.leasePermissions(call).isVisible(page, i))) {
           if (leases.size() == limit) {
             return new Page<>(leases, leases.getLast().id());
           }
-          lease(page.getIds(i)).ifPresent(leases::add);
+          readLease(page.getIds(i)).ifPresent(leases::add);
         }
       }
       if (!page.getMore()) {
@@ -164,7 +164,7 @@ public final class KeyspaceBrowser {
   }
 
   /** Reads a lease, or returns empty if it has expired or been revoked. */
-  private Optional<LeaseEntry> lease(long id) {
+  private Optional<LeaseEntry> readLease(long id) {
     Query query =
         Query.newBuilder().setLease(GetLease.newBuilder().setId(id).setKeys(true)).build();
     LeaseInfo info = await(store.read(query, call.options())).result().getLease();
@@ -176,8 +176,8 @@ public final class KeyspaceBrowser {
             new LeaseEntry(
                 id,
                 info.toBuilder().clearKeys().build(),
-                readable.stream().limit(SHOWN_KEYS_OF_LEASE).toList(),
-                readable.size() > SHOWN_KEYS_OF_LEASE));
+                readable.stream().limit(MAX_KEYS_PER_LEASE).toList(),
+                readable.size() > MAX_KEYS_PER_LEASE));
   }
 
   private static <T> T await(CompletableFuture<T> future) {

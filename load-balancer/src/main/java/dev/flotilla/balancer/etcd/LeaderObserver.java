@@ -36,7 +36,7 @@ final class LeaderObserver extends OpenCall<LeaderResponse> {
         }));
     loop.execute(() -> {
       calls.add(this);
-      lookUp(0);
+      readLeader(0);
     });
   }
 
@@ -45,31 +45,31 @@ final class LeaderObserver extends OpenCall<LeaderResponse> {
    *
    * @param revision the revision at which to read, or 0 for the current one
    */
-  private void lookUp(long revision) {
+  private void readLeader(long revision) {
     // Reads the state first, so that the range read is at least as recent.
     store
         .state(call.options())
-        .thenCompose(now ->
-            LockQueues.holder(store, call, name, revision)
-                .thenAccept(range -> loop.execute(() -> follow(range, revision, now))))
+        .thenCompose(storeState ->
+            LockQueues.readHolder(store, call, name, revision)
+                .thenAccept(range -> loop.execute(() -> onLeaderRead(range, revision, storeState))))
         .exceptionally(error -> {
           loop.execute(() -> recover(EtcdErrors.statusOf(error), revision));
           return null;
         });
   }
 
-  private void follow(RangeResponse range, long revision, MvccAnswer.Read now) {
+  private void onLeaderRead(RangeResponse range, long revision, MvccAnswer.Read storeState) {
     if (ended) {
       return;
     }
-    long seen = revision == 0 ? range.getHeader().getRevision() : revision;
+    long readRevision = revision == 0 ? range.getHeader().getRevision() : revision;
     KeyInterval watched = KeyInterval.ofPrefix(LockKeys.prefix(name));
     if (range.getKvsCount() > 0) {
       KeyValue leader = range.getKvs(0);
-      send(leader, range.getHeader().toBuilder().setRevision(seen).build());
+      send(leader, range.getHeader().toBuilder().setRevision(readRevision).build());
       watched = KeyInterval.ofKey(leader.getKey());
     }
-    watch(watched, range.getKvsCount() > 0, seen + 1, now);
+    watch(watched, range.getKvsCount() > 0, readRevision + 1, storeState);
   }
 
   /**
@@ -77,7 +77,8 @@ final class LeaderObserver extends OpenCall<LeaderResponse> {
    *
    * @param hasLeader true if the interval is the leader's key, false if it is the election's prefix
    */
-  private void watch(KeyInterval interval, boolean hasLeader, long from, MvccAnswer.Read now) {
+  private void watch(
+      KeyInterval interval, boolean hasLeader, long from, MvccAnswer.Read storeState) {
     Watcher next =
         new Watcher(interval, false, from) {
           @Override
@@ -86,14 +87,14 @@ final class LeaderObserver extends OpenCall<LeaderResponse> {
           }
 
           @Override
-          protected boolean take(List<Event> events, long upTo) {
+          protected boolean onEvents(List<Event> events, long upTo) {
             for (Event event : events) {
               long revision = event.getKv().getModRevision();
               if (!hasLeader
                   || event.getType() == Event.EventType.DELETE
                   || !call.permit().permissions().mayRead(interval)) {
                 stopWatching();
-                lookUp(revision);
+                readLeader(revision);
                 return true;
               }
               send(event.getKv(), store.header(feed.term(), revision));
@@ -102,17 +103,17 @@ final class LeaderObserver extends OpenCall<LeaderResponse> {
           }
 
           @Override
-          protected void failed() {
+          protected void onFailure() {
             fail(EtcdErrors.error(Status.UNAVAILABLE, "the observer failed").getStatus());
           }
 
           @Override
-          protected void compacted(long compactRevision) {
-            lookUp(0);
+          protected void onCompacted(long compactRevision) {
+            readLeader(0);
           }
         };
     watcher = next;
-    feed.add(next, now);
+    feed.add(next, storeState);
   }
 
   private void send(KeyValue leader, ResponseHeader header) {
@@ -124,12 +125,12 @@ final class LeaderObserver extends OpenCall<LeaderResponse> {
       return;
     }
     switch (error.getCode()) {
-      case OUT_OF_RANGE -> lookUp(0); // compacted meanwhile
+      case OUT_OF_RANGE -> readLeader(0); // compacted meanwhile
       case UNAVAILABLE, RESOURCE_EXHAUSTED -> {
         if (call.needsLeader()) {
           fail(error);
         } else {
-          loop.after(LockQueues.RETRY_NANOS, () -> lookUp(revision));
+          loop.after(LockQueues.RETRY_NANOS, () -> readLeader(revision));
         }
       }
       default -> fail(EtcdErrors.ofLock(error.asRuntimeException(), call).getStatus());

@@ -73,7 +73,7 @@ final class LeaseRenewals {
             return;
           }
           attempts = 0;
-          answer(batch, answer, error);
+          completeBatch(batch, answer, error);
           sendNext();
         });
   }
@@ -103,7 +103,7 @@ final class LeaseRenewals {
     return EtcdErrors.statusOf(error).getCode() == Status.Code.RESOURCE_EXHAUSTED;
   }
 
-  private void answer(
+  private void completeBatch(
       List<Renewal> batch, MvccAnswer.@Nullable Executed answer, @Nullable Throwable error) {
     for (int i = 0; i < batch.size(); i++) {
       Renewal renewal = batch.get(i);

@@ -21,8 +21,8 @@ import org.slf4j.LoggerFactory;
  */
 final class LockQueues {
   private static final Logger LOG = LoggerFactory.getLogger(LockQueues.class);
-  private static final int MAX_GRANTED = 10_000;
-  private static final int MAX_REMOVALS = 60;
+  private static final int MAX_TRACKED_GRANTS = 10_000;
+  private static final int MAX_REMOVAL_ATTEMPTS = 60;
 
   /** Maximum number of writes in flight: the group keeps this many results for deduplication. */
   private static final int MAX_WRITES = 1_024;
@@ -46,10 +46,10 @@ final class LockQueues {
     this.session = new ClientSession(calls.loop.environment().random(), MAX_WRITES);
   }
 
-  void noteGranted(ByteString key, long createRevision) {
+  void recordGranted(ByteString key, long createRevision) {
     granted.remove(key);
     granted.put(key, createRevision);
-    if (granted.size() > MAX_GRANTED) {
+    if (granted.size() > MAX_TRACKED_GRANTS) {
       granted.remove(granted.keySet().iterator().next());
     }
   }
@@ -63,7 +63,7 @@ final class LockQueues {
    * the lock and block other waiters.
    */
   void removeKey(TxnRequest delete) {
-    removeKey(delete, MAX_REMOVALS);
+    removeKey(delete, MAX_REMOVAL_ATTEMPTS);
   }
 
   private void removeKey(TxnRequest delete, int attemptsLeft) {
@@ -86,19 +86,19 @@ final class LockQueues {
    *
    * @param revision the revision at which to read, or 0 for the current one
    */
-  static CompletableFuture<RangeResponse> holder(
+  static CompletableFuture<RangeResponse> readHolder(
       EtcdStore store, EtcdCall call, ByteString name, long revision) {
     return RangeCall.read(store, call, LockKeys.candidates(name).setRevision(revision).build())
-        .thenCompose(all -> {
-          Optional<ByteString> key = LockKeys.holder(name, all.getKvsList());
+        .thenCompose(contenders -> {
+          Optional<ByteString> key = LockKeys.holder(name, contenders.getKvsList());
           if (key.isEmpty()) {
-            return CompletableFuture.completedFuture(all.toBuilder().clearKvs().build());
+            return CompletableFuture.completedFuture(contenders.toBuilder().clearKvs().build());
           }
-          long readAt = revision == 0 ? all.getHeader().getRevision() : revision;
-          RangeRequest one =
+          long readAt = revision == 0 ? contenders.getHeader().getRevision() : revision;
+          RangeRequest holderRequest =
               RangeRequest.newBuilder().setKey(key.get()).setRevision(readAt).build();
-          return RangeCall.read(store, call, one)
-              .thenApply(found -> found.toBuilder().setHeader(all.getHeader()).build());
+          return RangeCall.read(store, call, holderRequest)
+              .thenApply(found -> found.toBuilder().setHeader(contenders.getHeader()).build());
         });
   }
 

@@ -52,7 +52,7 @@ final class LockWaiter<A> extends OpenCall<A> {
   private Contender contender;
 
   /** Whether the call has read its position in the lock's queue at least once. */
-  private boolean waited;
+  private boolean queued;
 
   private boolean granted;
 
@@ -159,7 +159,7 @@ final class LockWaiter<A> extends OpenCall<A> {
           }
           queues.session.end(identity.seq());
           if (error == null) {
-            contender.wrote(answer.result());
+            contender.onWriteResult(answer.result());
             advance();
           } else {
             recover(status, this::advance);
@@ -173,9 +173,9 @@ final class LockWaiter<A> extends OpenCall<A> {
    */
   private void recover(Status error, Runnable retry) {
     if ((error.getCode() == Status.Code.UNAVAILABLE && !call.needsLeader())
-        || (error.getCode() == Status.Code.RESOURCE_EXHAUSTED && waited)) {
+        || (error.getCode() == Status.Code.RESOURCE_EXHAUSTED && queued)) {
       loop.after(LockQueues.RETRY_NANOS, retry);
-    } else if (waited && error.getCode() == Status.Code.NOT_FOUND) {
+    } else if (queued && error.getCode() == Status.Code.NOT_FOUND) {
       fail(Status.UNKNOWN.withDescription(expiredMessage));
     } else {
       fail(EtcdErrors.ofLock(error.asRuntimeException(), call).getStatus());
@@ -191,8 +191,8 @@ final class LockWaiter<A> extends OpenCall<A> {
           } else if (error != null) {
             recover(EtcdErrors.statusOf(error), this::advance);
           } else {
-            waited = true;
-            contender.read(answer.result());
+            queued = true;
+            contender.onReadResult(answer.result());
             switch (contender.step()) {
               case Step.Await await -> {
                 awaitDelete(await.predecessor(), await.revision(), answer);
@@ -205,7 +205,7 @@ final class LockWaiter<A> extends OpenCall<A> {
         });
   }
 
-  private void awaitDelete(ByteString awaited, long from, MvccAnswer.Read now) {
+  private void awaitDelete(ByteString awaited, long from, MvccAnswer.Read storeState) {
     Watcher watcher =
         new Watcher(KeyInterval.ofKey(awaited), false, from) {
           @Override
@@ -214,7 +214,7 @@ final class LockWaiter<A> extends OpenCall<A> {
           }
 
           @Override
-          protected boolean take(List<Event> events, long upTo) {
+          protected boolean onEvents(List<Event> events, long upTo) {
             if (events.stream().anyMatch(event -> event.getType() == Event.EventType.DELETE)) {
               recheck();
             }
@@ -222,17 +222,17 @@ final class LockWaiter<A> extends OpenCall<A> {
           }
 
           @Override
-          protected void failed() {
+          protected void onFailure() {
             recheck();
           }
 
           @Override
-          protected void compacted(long compactRevision) {
+          protected void onCompacted(long compactRevision) {
             recheck();
           }
         };
     watchers.add(watcher);
-    feed.add(watcher, now);
+    feed.add(watcher, storeState);
   }
 
   private void recheck() {
@@ -256,7 +256,7 @@ final class LockWaiter<A> extends OpenCall<A> {
     end();
     ByteString key = contender.key();
     long createRevision = contender.createRevision();
-    queues.noteGranted(key, createRevision);
+    queues.recordGranted(key, createRevision);
     client.onNext(response.apply(new Acquired(key, createRevision, lease, header)));
     client.onCompleted();
   }

@@ -26,24 +26,24 @@ final class MethodTable {
    */
   @FunctionalInterface
   interface UnaryHandler<Q, A> {
-    CompletableFuture<A> answer(Q request, EtcdCall call);
+    CompletableFuture<A> handle(Q request, EtcdCall call);
   }
 
   /** The service builders, keyed by service name. */
   private final Map<String, ServerServiceDefinition.Builder> services = new LinkedHashMap<>();
 
-  private final RecordedCalls records;
+  private final EtcdCallRecorder recorder;
 
-  MethodTable(RecordedCalls records) {
-    this.records = records;
+  MethodTable(EtcdCallRecorder recorder) {
+    this.recorder = recorder;
   }
 
-  <Q, A> void unary(MethodDescriptor<Q, A> method, UnaryHandler<Q, A> plain) {
-    UnaryHandler<Q, A> handler = records.recorded(method, plain);
+  <Q, A> void addUnary(MethodDescriptor<Q, A> method, UnaryHandler<Q, A> delegate) {
+    UnaryHandler<Q, A> handler = recorder.instrument(method, delegate);
     ServerCalls.UnaryMethod<Q, A> send =
         (request, client) ->
             handler
-                .answer(request, EtcdCall.current())
+                .handle(request, EtcdCall.current())
                 .whenComplete((answer, error) -> {
                   if (error == null) {
                     client.onNext(answer);
@@ -56,19 +56,21 @@ final class MethodTable {
   }
 
   /** Registers a unary method that is served without querying the store. */
-  <Q, A> void local(MethodDescriptor<Q, A> method, Function<Q, A> handler) {
-    unary(method, (request, _) -> CompletableFuture.completedFuture(request).thenApply(handler));
+  <Q, A> void addLocal(MethodDescriptor<Q, A> method, Function<Q, A> handler) {
+    addUnary(method, (request, _) -> CompletableFuture.completedFuture(request).thenApply(handler));
   }
 
   /** Registers a method that always fails. */
-  <Q, A> void refuse(MethodDescriptor<Q, A> method, Function<Q, StatusRuntimeException> reason) {
-    open(method, (request, client) -> client.onError(reason.apply(request)));
+  <Q, A> void addFailing(
+      MethodDescriptor<Q, A> method, Function<Q, StatusRuntimeException> reason) {
+    addObserverBased(method, (request, client) -> client.onError(reason.apply(request)));
   }
 
   /**
    * Registers a single-request method whose handler sends the responses and ends the call itself.
    */
-  <Q, A> void open(MethodDescriptor<Q, A> method, BiConsumer<Q, StreamObserver<A>> handler) {
+  <Q, A> void addObserverBased(
+      MethodDescriptor<Q, A> method, BiConsumer<Q, StreamObserver<A>> handler) {
     add(
         method,
         method.getType().serverSendsOneMessage()
@@ -77,20 +79,22 @@ final class MethodTable {
   }
 
   /**
-   * Registers a method that waits for a lock. Works like {@link #open}, and also counts each call
-   * in the load statistics.
+   * Registers a method that waits for a lock. Works like {@link #addObserverBased}, and also counts
+   * each call in the load statistics.
    */
-  <Q, A> void waiting(MethodDescriptor<Q, A> method, BiConsumer<Q, StreamObserver<A>> handler) {
-    open(
+  <Q, A> void addLockMethod(
+      MethodDescriptor<Q, A> method, BiConsumer<Q, StreamObserver<A>> handler) {
+    addObserverBased(
         method,
         (request, client) -> {
-          records.count(method, request, EtcdCall.current().permit());
+          recorder.count(method, request, EtcdCall.current().permit());
           handler.accept(request, client);
         });
   }
 
   /** Registers a bidirectional streaming method. */
-  <Q, A> void stream(MethodDescriptor<Q, A> method, ServerCalls.BidiStreamingMethod<Q, A> handler) {
+  <Q, A> void addBidiStreaming(
+      MethodDescriptor<Q, A> method, ServerCalls.BidiStreamingMethod<Q, A> handler) {
     add(method, ServerCalls.asyncBidiStreamingCall(handler));
   }
 

@@ -30,7 +30,7 @@ final class OpenCalls {
   private final Set<OpenCall<?>> calls = new LinkedHashSet<>();
   private final PeriodicTask ticks;
   private boolean ticking;
-  private boolean checking;
+  private boolean checkingLeader;
   private int failedChecks;
   private boolean closed;
 
@@ -43,7 +43,7 @@ final class OpenCalls {
 
   void add(OpenCall<?> call) {
     if (closed) {
-      call.fail(stopped());
+      call.fail(stoppedStatus());
       return;
     }
     calls.add(call);
@@ -78,12 +78,12 @@ final class OpenCalls {
         open.tick(now);
       }
     }
-    if (!checking && calls.stream().anyMatch(OpenCall::needsLeader)) {
-      checking = true;
+    if (!checkingLeader && calls.stream().anyMatch(OpenCall::needsLeader)) {
+      checkingLeader = true;
       loop.whenDone(
           store.state(LEADER_CHECK),
           (_, error) -> {
-            checking = false;
+            checkingLeader = false;
             boolean unavailable =
                 error != null && EtcdErrors.statusOf(error).getCode() == Status.Code.UNAVAILABLE;
             failedChecks = unavailable ? failedChecks + 1 : 0;
@@ -96,13 +96,13 @@ final class OpenCalls {
     }
   }
 
-  private static Status stopped() {
+  private static Status stoppedStatus() {
     return EtcdErrors.error(Status.UNAVAILABLE, "server stopped").getStatus();
   }
 
   /** Ends all calls and rejects new ones. */
   void close() {
     closed = true;
-    List.copyOf(calls).forEach(call -> call.fail(stopped()));
+    List.copyOf(calls).forEach(call -> call.fail(stoppedStatus()));
   }
 }

@@ -1,7 +1,7 @@
 package dev.flotilla.balancer.etcd;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.balancer.gate.AnswerMemory;
+import dev.flotilla.balancer.admission.ResponseMemory;
 import dev.flotilla.client.routing.request.KvRequest.Consistency;
 import dev.flotilla.client.routing.request.MvccAnswer;
 import dev.flotilla.client.routing.request.MvccRequest;
@@ -26,7 +26,7 @@ final class RangeCall {
   private static final int PAGE_BYTES = 1 << 20;
 
   /** Size limit of the first page, which needs no memory reservation. Most ranges fit in it. */
-  private static final int SMALL_BYTES = 16 << 10;
+  private static final int FIRST_PAGE_BYTES = 16 << 10;
 
   /**
    * The factor by which a JSON response needs more memory, because of base64 and growing buffers.
@@ -34,7 +34,7 @@ final class RangeCall {
   private static final int JSON_FACTOR = 4;
 
   /** The response size that is always allowed, even in JSON and with a small memory budget. */
-  private static final int MIN_ANSWER_BYTES = 16 << 20;
+  private static final int MIN_RESPONSE_LIMIT_BYTES = 16 << 20;
 
   private static final long MAX_WAIT_NANOS = 60_000_000_000L;
   private static final int MAX_ATTEMPTS = 3;
@@ -42,20 +42,20 @@ final class RangeCall {
   private final EtcdStore store;
   private final EtcdCall call;
   private final RangeRequest range;
-  private final AnswerMemory memory;
-  private final int factor = Admission.IN_JSON.get() ? JSON_FACTOR : 1;
+  private final ResponseMemory memory;
+  private final int memoryFactor = AdmissionInterceptor.IN_JSON.get() ? JSON_FACTOR : 1;
   private RangePages pages;
 
   /** The header of the first page, which fixes the revision of the whole response. */
   private @Nullable ResponseHeader header;
 
-  private long index;
+  private long firstPageIndex;
 
   private RangeCall(EtcdStore store, EtcdCall call, RangeRequest range) {
     this.store = store;
     this.call = call;
     this.range = range;
-    this.memory = call.permit().answerMemory();
+    this.memory = call.permit().newResponseMemory();
     this.pages = new RangePages(range);
   }
 
@@ -70,7 +70,7 @@ final class RangeCall {
 
   /** Restarts a read of the current state if its revision is compacted between two pages. */
   private CompletableFuture<RangeResponse> attempt(int attemptsLeft) {
-    return next(pages.first())
+    return readPage(pages.first())
         .exceptionallyCompose(error -> {
           boolean compacted =
               header != null
@@ -89,49 +89,55 @@ final class RangeCall {
     header = null;
   }
 
-  private CompletableFuture<RangeResponse> next(RangeRequest request) {
+  private CompletableFuture<RangeResponse> readPage(RangeRequest request) {
     Consistency consistency =
         range.getSerializable() ? Consistency.STALE : Consistency.LINEARIZABLE;
     // Another replica may answer the next page. It must have reached the revision of the first.
-    long minIndex = range.getSerializable() ? index : 0;
+    long minIndex = range.getSerializable() ? firstPageIndex : 0;
     boolean large = header != null && !request.getCountOnly();
     Query query =
-        Query.newBuilder().setRange(request).setPageBytes(large ? PAGE_BYTES : SMALL_BYTES).build();
+        Query.newBuilder()
+            .setRange(request)
+            .setPageBytes(large ? PAGE_BYTES : FIRST_PAGE_BYTES)
+            .build();
     return store
         .read(new MvccRequest.Read(store.group(), query, consistency, minIndex, large), call)
-        .thenCompose(this::add);
+        .thenCompose(this::onPage);
   }
 
-  private CompletableFuture<RangeResponse> add(MvccAnswer.Read answer) {
+  private CompletableFuture<RangeResponse> onPage(MvccAnswer.Read answer) {
     if (header == null) {
       header = store.header(answer);
-      index = answer.index();
+      firstPageIndex = answer.index();
     }
     Optional<RangeRequest> more = pages.add(answer.result().getRange());
-    long maxBytes = Math.max(MIN_ANSWER_BYTES, memory.maxBytes() / factor);
-    if (pages.bytes() + PAGE_BYTES > maxBytes && !pages.cut() && pages.bytes() > maxBytes) {
+    long maxBytes = Math.max(MIN_RESPONSE_LIMIT_BYTES, memory.maxBytes() / memoryFactor);
+    if (pages.bytes() + PAGE_BYTES > maxBytes && !pages.truncate() && pages.bytes() > maxBytes) {
       return CompletableFuture.failedFuture(
           EtcdErrors.error(
               Status.RESOURCE_EXHAUSTED,
               "the answer has more than " + maxBytes + " bytes; use a limit"));
     }
-    long wanted = pages.bytes() + (more.isEmpty() || more.get().getCountOnly() ? 0 : PAGE_BYTES);
-    long waitNanos = Math.min(call.leftNanos(), MAX_WAIT_NANOS);
+    long neededBytes =
+        pages.bytes() + (more.isEmpty() || more.get().getCountOnly() ? 0 : PAGE_BYTES);
+    long waitNanos = Math.min(call.remainingNanos(), MAX_WAIT_NANOS);
     CompletableFuture<Boolean> reserved =
-        wanted <= SMALL_BYTES
+        neededBytes <= FIRST_PAGE_BYTES
             ? CompletableFuture.completedFuture(true)
-            : memory.growTo(Math.min(wanted * factor, memory.maxBytes()), waitNanos);
+            : memory.growTo(Math.min(neededBytes * memoryFactor, memory.maxBytes()), waitNanos);
     // Only one large response may grow at a time. Discards the pages, waits, and starts again.
     if (reserved == null) {
       dropPages();
-      return once(memory.awaitTurn(waitNanos), () -> next(pages.first()));
+      return whenGranted(memory.awaitGrowthLock(waitNanos), () -> readPage(pages.first()));
     }
-    return once(
+    return whenGranted(
         reserved,
-        () -> more.map(this::next).orElseGet(() -> CompletableFuture.completedFuture(response())));
+        () ->
+            more.map(this::readPage)
+                .orElseGet(() -> CompletableFuture.completedFuture(response())));
   }
 
-  private static CompletableFuture<RangeResponse> once(
+  private static CompletableFuture<RangeResponse> whenGranted(
       CompletableFuture<Boolean> granted, Supplier<CompletableFuture<RangeResponse>> then) {
     return granted.thenCompose(inTime ->
         inTime ? then.get() : CompletableFuture.failedFuture(EtcdErrors.tooManyRequests()));

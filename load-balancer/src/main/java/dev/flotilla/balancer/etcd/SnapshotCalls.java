@@ -1,8 +1,8 @@
 package dev.flotilla.balancer.etcd;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.balancer.access.Level;
 import dev.flotilla.balancer.access.Permissions;
+import dev.flotilla.balancer.access.Privilege;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.MvccAnswer;
 import dev.flotilla.control.source.EtcdSnapshotFile;
@@ -48,7 +48,7 @@ final class SnapshotCalls implements AutoCloseable {
   private final EtcdStore store;
   private final HostCluster host;
   private final String cluster;
-  private final Semaphore turns = new Semaphore(MAX_CALLS);
+  private final Semaphore transferPermits = new Semaphore(MAX_CALLS);
   private final Set<Transfer> running = ConcurrentHashMap.newKeySet();
 
   SnapshotCalls(EtcdStore store, HostCluster host, String cluster) {
@@ -59,10 +59,10 @@ final class SnapshotCalls implements AutoCloseable {
 
   void save(StreamObserver<SnapshotResponse> client) {
     EtcdCall call = EtcdCall.current();
-    KvAnswer.Failed refused = call.permit().decideSnapshot();
+    KvAnswer.Failed refused = call.permit().authorizeSnapshot();
     if (refused != null) {
       client.onError(EtcdErrors.ofQuery(refused));
-    } else if (!turns.tryAcquire()) {
+    } else if (!transferPermits.tryAcquire()) {
       client.onError(EtcdErrors.tooManyRequests());
     } else {
       Transfer transfer = new Transfer(call, (ServerCallStreamObserver<SnapshotResponse>) client);
@@ -82,7 +82,7 @@ final class SnapshotCalls implements AutoCloseable {
     private final ServerCallStreamObserver<SnapshotResponse> client;
 
     /** Signalled when the client can accept more data, or the call is cancelled. */
-    private final Semaphore changed = new Semaphore(0);
+    private final Semaphore readyOrCancelled = new Semaphore(0);
 
     private volatile boolean cancelled;
     private ResponseHeader header = ResponseHeader.getDefaultInstance();
@@ -91,13 +91,13 @@ final class SnapshotCalls implements AutoCloseable {
     Transfer(EtcdCall call, ServerCallStreamObserver<SnapshotResponse> client) {
       this.call = call;
       this.client = client;
-      client.setOnReadyHandler(changed::release);
+      client.setOnReadyHandler(readyOrCancelled::release);
       client.setOnCancelHandler(this::cancel);
     }
 
     void cancel() {
       cancelled = true;
-      changed.release();
+      readyOrCancelled.release();
     }
 
     void run() {
@@ -115,7 +115,7 @@ final class SnapshotCalls implements AutoCloseable {
         status = EtcdErrors.statusOf(e);
       } finally {
         running.remove(this);
-        turns.release();
+        transferPermits.release();
       }
       if (status.isOk()) {
         client.onCompleted();
@@ -134,7 +134,7 @@ final class SnapshotCalls implements AutoCloseable {
             EtcdSnapshotHeader.newBuilder()
                 .setCluster(cluster)
                 .setGroupName(host.groupName())
-                .setLevel(host.level())
+                .setLevel(host.featureLevel())
                 .setTakenMillis(System.currentTimeMillis())
                 .setCheckpoint(checkpoint.description())
                 .build();
@@ -146,8 +146,8 @@ final class SnapshotCalls implements AutoCloseable {
     }
 
     @Override
-    public void write(int one) throws IOException {
-      write(new byte[] {(byte) one}, 0, 1);
+    public void write(int value) throws IOException {
+      write(new byte[] {(byte) value}, 0, 1);
     }
 
     @Override
@@ -155,7 +155,7 @@ final class SnapshotCalls implements AutoCloseable {
       for (int sent = 0; sent < length; sent += BLOB_BYTES) {
         awaitClient();
         Permissions granted = call.permit().permissions();
-        if (!granted.includes(Level.OPERATE) || !granted.mayRead(KeyInterval.ALL)) {
+        if (!granted.includes(Privilege.OPERATE) || !granted.mayRead(KeyInterval.ALL)) {
           throw EtcdErrors.permissionDenied();
         }
         ByteString blob =
@@ -172,9 +172,9 @@ final class SnapshotCalls implements AutoCloseable {
 
     private void awaitClient() throws IOException {
       try {
-        changed.drainPermits();
+        readyOrCancelled.drainPermits();
         while (!cancelled && !client.isReady()) {
-          if (!changed.tryAcquire(MAX_STALL.toNanos(), TimeUnit.NANOSECONDS)) {
+          if (!readyOrCancelled.tryAcquire(MAX_STALL.toNanos(), TimeUnit.NANOSECONDS)) {
             throw new IOException("the client reads nothing");
           }
         }

@@ -2,7 +2,7 @@ package dev.flotilla.balancer.etcd;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
-import dev.flotilla.balancer.access.Level;
+import dev.flotilla.balancer.access.Privilege;
 import dev.flotilla.balancer.watch.Watcher;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.MvccAnswer;
@@ -31,7 +31,7 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
   private static final int SMALL_BYTES = 16 << 10;
 
   /** Caps the reservation per message, because a larger one might never be granted. */
-  private static final int MAX_COUNTED_BYTES = 4 << 20;
+  private static final int MAX_RESERVED_BYTES = 4 << 20;
 
   /** Estimated memory per watch, excluding its keys. */
   private static final int WATCH_BYTES = 256;
@@ -53,7 +53,7 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
   /** Interval of progress notifications for an idle watch that requested them. */
   private static final long PROGRESS_NANOS = 600_000_000_000L;
 
-  private final ReplyBudget.Account unread;
+  private final ReplyBudget.Account replyMemory;
   private final Map<Long, Watch> watches = new HashMap<>();
   private final Runnable progressCheck = this::checkProgress;
   private long nextId;
@@ -77,17 +77,17 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
   private long sentRevision;
 
   private int anonymousTicks;
-  private boolean progressAsked;
-  private boolean progressAskedAgain;
+  private boolean progressPending;
+  private boolean progressRequestedAgain;
 
   WatchStream(
       OpenCalls calls,
       EtcdCall call,
       StreamObserver<WatchResponse> observer,
-      ReplyBudget.Account unread) {
+      ReplyBudget.Account replyMemory) {
     super(calls, call, observer);
-    this.unread = unread;
-    client.setOnReadyHandler(() -> loop.execute(this::ready));
+    this.replyMemory = replyMemory;
+    client.setOnReadyHandler(() -> loop.execute(this::onClientReady));
     client.disableAutoRequest();
     client.request(1);
     loop.execute(() -> calls.add(this));
@@ -97,10 +97,10 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
     final long id;
     final WatchCreateRequest request;
 
-    /** Whether no event was sent since {@code quietSinceNanos}. */
-    boolean quiet;
+    /** Whether no event was sent since {@code idleSinceNanos}. */
+    boolean idle;
 
-    long quietSinceNanos;
+    long idleSinceNanos;
 
     Watch(long id, WatchCreateRequest request, KeyInterval interval, long next) {
       super(interval, request.getPrevKv(), next);
@@ -114,7 +114,7 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
     }
 
     @Override
-    protected boolean take(List<Event> events, long upTo) {
+    protected boolean onEvents(List<Event> events, long upTo) {
       if (call.permit().caller().hasExpired()) {
         fail(EtcdErrors.invalidToken().getStatus());
         return true;
@@ -124,7 +124,9 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
         return true;
       }
       List<Event> wanted =
-          request.getFiltersCount() == 0 ? events : events.stream().filter(this::wants).toList();
+          request.getFiltersCount() == 0
+              ? events
+              : events.stream().filter(this::passesFilters).toList();
       if (!wanted.isEmpty()) {
         WatchResponse response = response(id, upTo).addAllEvents(wanted).build();
         if (!reserveMemory(response.getSerializedSize())) {
@@ -138,7 +140,7 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
         }
         releaseMemory();
       }
-      quiet = false;
+      idle = false;
       return true;
     }
 
@@ -146,7 +148,7 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
       return call.permit().permissions().mayRead(interval);
     }
 
-    private boolean wants(Event event) {
+    private boolean passesFilters(Event event) {
       return !request
           .getFiltersList()
           .contains(
@@ -156,13 +158,13 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
     }
 
     @Override
-    protected void failed() {
+    protected void onFailure() {
       fail(Status.INTERNAL.withDescription("etcdserver: the watch failed"));
     }
 
     @Override
-    protected void compacted(long compactRevision) {
-      forget(this);
+    protected void onCompacted(long compactRevision) {
+      removeWatch(this);
       client.onNext(
           response(id, feed.nextRevision() - 1)
               .setCanceled(true)
@@ -188,7 +190,7 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
       case CANCEL_REQUEST -> loop.execute(() -> cancel(cancelled));
       case PROGRESS_REQUEST ->
           loop.execute(() -> {
-            askProgress();
+            requestProgress();
             requestNext();
           });
       case REQUESTUNION_NOT_SET -> loop.execute(this::requestNext);
@@ -214,7 +216,7 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
 
   private boolean isAnonymous() {
     return call.permit().caller().principal() == null
-        && !call.permit().permissions().includes(Level.USER);
+        && !call.permit().permissions().includes(Privilege.USER);
   }
 
   private void create(WatchCreateRequest received) {
@@ -230,9 +232,9 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
     WatchCreateRequest request =
         received.toBuilder().setUnknownFields(UnknownFieldSet.getDefaultInstance()).build();
     Consumer<MvccAnswer.Read> answer =
-        call.permit().watches().tryAdd(bytes(request))
-            ? now -> create(request, now)
-            : now -> refuse(store.header(now), "too many watches of one caller");
+        call.permit().watchMemory().tryAdd(bytes(request))
+            ? storeState -> create(request, storeState)
+            : storeState -> refuse(store.header(storeState), "too many watches of one caller");
     loop.execute(() -> withState(answer.andThen(_ -> requestNext())));
   }
 
@@ -247,12 +249,12 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
   private void withState(Consumer<MvccAnswer.Read> then) {
     loop.whenDone(
         store.state(call.options()),
-        (now, error) -> {
+        (storeState, error) -> {
           if (ended) {
             return;
           }
           if (error == null) {
-            then.accept(now);
+            then.accept(storeState);
           } else if (call.needsLeader()
               && EtcdErrors.statusOf(error).getCode() == Status.Code.UNAVAILABLE) {
             fail(EtcdErrors.statusOf(error));
@@ -262,13 +264,13 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
         });
   }
 
-  private void create(WatchCreateRequest request, MvccAnswer.Read now) {
-    ResponseHeader header = store.header(now);
+  private void create(WatchCreateRequest request, MvccAnswer.Read storeState) {
+    ResponseHeader header = store.header(storeState);
     ByteString key = request.getKey().isEmpty() ? KeyInterval.UNBOUNDED : request.getKey();
     KeyInterval interval = KeyInterval.of(key, request.getRangeEnd());
-    String refusal = refusal(request, interval);
+    String refusal = rejectionReason(request, interval);
     if (refusal != null) {
-      call.permit().watches().release(bytes(request));
+      call.permit().watchMemory().release(bytes(request));
       refuse(header, refusal);
       return;
     }
@@ -279,7 +281,7 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
     sentRevision = Math.max(sentRevision, header.getRevision());
     client.onNext(
         WatchResponse.newBuilder().setHeader(header).setWatchId(watch.id).setCreated(true).build());
-    feed.add(watch, now);
+    feed.add(watch, storeState);
   }
 
   private void refuse(ResponseHeader header, String reason) {
@@ -293,8 +295,8 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
             .build());
   }
 
-  private @Nullable String refusal(WatchCreateRequest request, KeyInterval interval) {
-    KvAnswer.Failed refused = call.permit().decideWatch(interval);
+  private @Nullable String rejectionReason(WatchCreateRequest request, KeyInterval interval) {
+    KvAnswer.Failed refused = call.permit().authorizeWatch(interval);
     if (refused != null) {
       return refused.code() == KvAnswer.FailureCode.FORBIDDEN
           ? PERMISSION_DENIED
@@ -328,7 +330,7 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
   }
 
   private void cancel(Watch watch, String reason) {
-    forget(watch);
+    removeWatch(watch);
     client.onNext(
         response(watch.id, feed.nextRevision() - 1)
             .setCanceled(true)
@@ -336,10 +338,10 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
             .build());
   }
 
-  private void forget(Watch watch) {
+  private void removeWatch(Watch watch) {
     feed.remove(watch);
     watches.remove(watch.id);
-    call.permit().watches().release(bytes(watch.request));
+    call.permit().watchMemory().release(bytes(watch.request));
   }
 
   /**
@@ -350,12 +352,12 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
     if (bytes <= SMALL_BYTES) {
       return true;
     }
-    int counted = Math.min(bytes, MAX_COUNTED_BYTES);
-    if (!unread.tryHold(counted)) {
+    int counted = Math.min(bytes, MAX_RESERVED_BYTES);
+    if (!replyMemory.tryReserve(counted)) {
       budgetExhausted = true;
       loop.retry(() -> {
         budgetExhausted = false;
-        ready();
+        onClientReady();
       });
       return false;
     }
@@ -365,7 +367,7 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
 
   private void releaseMemory() {
     if (unreadBytes > 0 && client.isReady()) {
-      unread.release(unreadBytes);
+      replyMemory.release(unreadBytes);
       unreadBytes = 0;
     }
   }
@@ -392,15 +394,15 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
    * to the store's current revision, which is read after the request arrives. Requests that arrive
    * meanwhile share the next response.
    */
-  private void askProgress() {
-    if (progressAsked) {
-      progressAskedAgain = true;
+  private void requestProgress() {
+    if (progressPending) {
+      progressRequestedAgain = true;
       return;
     }
-    progressAsked = true;
-    withState(now -> {
-      progressRevision = now.result().getRevision();
-      feed.listen(progressCheck);
+    progressPending = true;
+    withState(storeState -> {
+      progressRevision = storeState.result().getRevision();
+      feed.addListener(progressCheck);
       checkProgress();
     });
   }
@@ -414,13 +416,13 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
     if (!exists || !watches.values().stream().allMatch(watch -> feed.hasSeen(watch, revision))) {
       return;
     }
-    feed.ignore(progressCheck);
+    feed.removeListener(progressCheck);
     sentRevision = revision;
     client.onNext(response(NO_WATCH, revision).build());
-    progressAsked = false;
-    if (progressAskedAgain) {
-      progressAskedAgain = false;
-      askProgress();
+    progressPending = false;
+    if (progressRequestedAgain) {
+      progressRequestedAgain = false;
+      requestProgress();
     }
   }
 
@@ -434,15 +436,15 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
     for (Watch watch : List.copyOf(watches.values())) {
       if (!watch.isPermitted()) {
         cancel(watch, PERMISSION_DENIED);
-      } else if (!watch.quiet) {
-        watch.quiet = true;
-        watch.quietSinceNanos = nowNanos;
+      } else if (!watch.idle) {
+        watch.idle = true;
+        watch.idleSinceNanos = nowNanos;
       } else if (watch.request.getProgressNotify()
-          && nowNanos - watch.quietSinceNanos >= PROGRESS_NANOS
+          && nowNanos - watch.idleSinceNanos >= PROGRESS_NANOS
           && watch.isLive()
           && feed.nextRevision() >= watch.next()
           && client.isReady()) {
-        watch.quiet = false;
+        watch.idle = false;
         sentRevision = Math.max(sentRevision, feed.nextRevision() - 1);
         client.onNext(response(watch.id, feed.nextRevision() - 1).build());
       }
@@ -451,7 +453,7 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
 
   // ---- resuming and closing ----
 
-  private void ready() {
+  private void onClientReady() {
     if (ended) {
       return;
     }
@@ -470,8 +472,8 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
 
   @Override
   void release() {
-    unread.close();
-    feed.ignore(progressCheck);
-    List.copyOf(watches.values()).forEach(this::forget);
+    replyMemory.close();
+    feed.removeListener(progressCheck);
+    List.copyOf(watches.values()).forEach(this::removeWatch);
   }
 }

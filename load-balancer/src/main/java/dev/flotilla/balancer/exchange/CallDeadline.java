@@ -9,8 +9,8 @@ record CallDeadline(CallOptions options, long startNanos) {
   }
 
   /** Returns the options for the next step, with the remaining time as the timeout. */
-  CallOptions left() {
-    long leftNanos = options.timeoutNanos() - (System.nanoTime() - startNanos);
-    return new CallOptions(Math.max(1, leftNanos), options.identity(), options.persistence());
+  CallOptions remainingOptions() {
+    long remainingNanos = options.timeoutNanos() - (System.nanoTime() - startNanos);
+    return new CallOptions(Math.max(1, remainingNanos), options.identity(), options.retryPolicy());
   }
 }

@@ -2,7 +2,7 @@ package dev.flotilla.balancer.exchange;
 
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.ExtensionRegistryLite;
-import dev.flotilla.balancer.gate.Permit;
+import dev.flotilla.balancer.admission.Permit;
 import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.Routes.Route;
 import dev.flotilla.balancer.http.WebRequest;
@@ -36,11 +36,12 @@ public final class ExchangeApi {
   private final ExchangeCalls calls;
   private final ExchangeWatches watches;
 
-  public ExchangeApi(KvService service, MvccService keyspaces, MergingScan lists, KeyFeeds feeds) {
+  public ExchangeApi(
+      KvService service, MvccService mvccService, MergingScan scanner, KeyFeeds feeds) {
     this.service = service;
     this.watches = new ExchangeWatches(feeds);
     this.calls =
-        new ExchangeCalls(service, lists, new ExchangeKeyspaces(service, keyspaces), watches);
+        new ExchangeCalls(service, scanner, new ExchangeKeyspaces(service, mvccService), watches);
   }
 
   public Route route() {
@@ -98,12 +99,12 @@ public final class ExchangeApi {
     }
   }
 
-  private record Running(int place, Permit permit, CompletableFuture<Answer.Builder> answer) {}
+  private record RunningCall(int index, Permit permit, CompletableFuture<Answer.Builder> answer) {}
 
   private void run(Permit batch, List<Call> all, long arrivedNanos, OutputStream out)
       throws IOException {
-    Set<Running> running = new HashSet<>();
-    BlockingQueue<Running> answered = new LinkedBlockingQueue<>(all.size());
+    Set<RunningCall> running = new HashSet<>();
+    BlockingQueue<RunningCall> completed = new LinkedBlockingQueue<>(all.size());
     int started = 0;
     try {
       for (int written = 0; written < all.size(); written++) {
@@ -113,17 +114,18 @@ public final class ExchangeApi {
             break; // continue after a call completes
           }
           long elapsedNanos = System.nanoTime() - arrivedNanos;
-          Running call =
-              new Running(started, permit, calls.execute(all.get(started), permit, elapsedNanos));
+          RunningCall call =
+              new RunningCall(
+                  started, permit, calls.execute(all.get(started), permit, elapsedNanos));
           running.add(call);
-          var _ = call.answer.whenComplete((_, _) -> answered.add(call));
+          var _ = call.answer.whenComplete((_, _) -> completed.add(call));
           started++;
         }
-        if (answered.isEmpty()) {
+        if (completed.isEmpty()) {
           out.flush();
         }
-        Running next = answered.take();
-        next.answer.join().setCall(next.place).build().writeDelimitedTo(out);
+        RunningCall next = completed.take();
+        next.answer.join().setCall(next.index).build().writeDelimitedTo(out);
         running.remove(next);
         next.permit.close();
       }

@@ -1,7 +1,7 @@
 package dev.flotilla.balancer.exchange;
 
 import dev.flotilla.balancer.access.Principal;
-import dev.flotilla.balancer.gate.Permit;
+import dev.flotilla.balancer.admission.Permit;
 import dev.flotilla.client.exchange.AnswerFormat;
 import dev.flotilla.client.exchange.CallFormat;
 import dev.flotilla.client.routing.CallOptions;
@@ -28,7 +28,7 @@ import java.util.function.Function;
  * ExchangeKeyspaces}.
  */
 record ExchangeCalls(
-    KvService service, MergingScan lists, ExchangeKeyspaces keyspaces, ExchangeWatches watches) {
+    KvService service, MergingScan scanner, ExchangeKeyspaces keyspaces, ExchangeWatches watches) {
 
   /**
    * The highest revision that a caller may restore without permission to write all keys. Revisions
@@ -54,15 +54,15 @@ record ExchangeCalls(
   }
 
   /** Reserves memory for one page of results, and then runs the read. */
-  static CompletableFuture<Answer.Builder> withPage(
+  static CompletableFuture<Answer.Builder> withPageMemory(
       Permit permit,
       CallDeadline deadline,
       Function<CallOptions, CompletableFuture<Answer.Builder>> read) {
     return permit
-        .reserve(KvRequest.Scan.MAX_PAGE_BYTES, deadline.left().timeoutNanos())
+        .reserve(KvRequest.Scan.MAX_PAGE_BYTES, deadline.remainingOptions().timeoutNanos())
         .thenCompose(reserved ->
             reserved
-                ? read.apply(deadline.left())
+                ? read.apply(deadline.remainingOptions())
                 : refuse(FailureCode.OVERLOADED, "there is no memory for a page"));
   }
 
@@ -72,14 +72,14 @@ record ExchangeCalls(
    * @param elapsedNanos the time since the HTTP request arrived
    */
   CompletableFuture<Answer.Builder> execute(Call call, Permit permit, long elapsedNanos) {
-    long leftNanos = TimeUnit.MILLISECONDS.toNanos(call.getTimeoutMillis()) - elapsedNanos;
-    if (leftNanos <= 0) {
+    long remainingNanos = TimeUnit.MILLISECONDS.toNanos(call.getTimeoutMillis()) - elapsedNanos;
+    if (remainingNanos <= 0) {
       return refuse(FailureCode.TIMEOUT, "the balancer had no time left for the request");
     }
     if (!call.getTraceparent().isEmpty()) {
-      permit.attach(TraceParent.of(call.getTraceparent(), call.getTracestate()));
+      permit.setContext(TraceParent.of(call.getTraceparent(), call.getTracestate()));
     }
-    CallOptions options = new CallOptions(Math.min(leftNanos, MAX_CALL_NANOS), null);
+    CallOptions options = new CallOptions(Math.min(remainingNanos, MAX_CALL_NANOS), null);
     try {
       return switch (call.getOpCase()) {
         case DESCRIBE -> CompletableFuture.completedFuture(describe(permit));
@@ -87,13 +87,17 @@ record ExchangeCalls(
         case BEGIN_DELETION -> beginDeletion(CallFormat.keys(call.getBeginDeletion()), permit);
         case WATCH -> refuse(FailureCode.BAD_REQUEST, "a watch needs a request of its own");
         case KEYSPACE_COMMAND ->
-            keyspaces.execute(call.getKeyspaceCommand(), permit, numbered(options, call, permit));
+            keyspaces.execute(
+                call.getKeyspaceCommand(), permit, withIdentity(options, call, permit));
         case KEYSPACE_QUERY ->
             keyspaces.read(call.getKeyspaceQuery(), CallFormat.consistency(call), permit, options);
         default -> {
-          KvRequest request = CallFormat.request(call);
+          KvRequest request = CallFormat.decode(call);
           yield execute(
-              call, request, permit, request.command() ? numbered(options, call, permit) : options);
+              call,
+              request,
+              permit,
+              request.command() ? withIdentity(options, call, permit) : options);
         }
       };
     } catch (IllegalArgumentException e) {
@@ -122,15 +126,15 @@ record ExchangeCalls(
   private CompletableFuture<Answer.Builder> execute(
       Call call, KvRequest request, Permit permit, CallOptions options) {
     return switch (request) {
-      case KvRequest.Read get -> answer(permit.lookUp(get, options));
+      case KvRequest.Read get -> encode(permit.readWithoutKeyLimit(get, options));
       case KvRequest.Scan scan ->
-          withPage(
+          withPageMemory(
               permit,
               CallDeadline.startNow(options),
-              left ->
+              remaining ->
                   permit
-                      .list(lists, scan, left)
-                      .thenApply(page -> AnswerFormat.ofScan(call.getScan(), page)));
+                      .list(scanner, scan, remaining)
+                      .thenApply(page -> AnswerFormat.encodeScan(call.getScan(), page)));
       case KvRequest.Write write
           when write.message().getPut().getRestoredRevision() > MAX_RESTORED_REVISION
               && !permit.permissions().mayWrite(KeyInterval.ALL) ->
@@ -138,15 +142,17 @@ record ExchangeCalls(
               FailureCode.FORBIDDEN,
               "permission denied: a revision above 2^52 needs the right to write all keys");
       case KvRequest.Write write ->
-          permit.execute(write, options).thenApply(answer -> AnswerFormat.ofWrite(write, answer));
-      case KvRequest.Txn txn -> answer(permit.execute(txn, options));
+          permit
+              .execute(write, options)
+              .thenApply(answer -> AnswerFormat.encodeWrite(write, answer));
+      case KvRequest.Txn txn -> encode(permit.execute(txn, options));
       case KvRequest.Probe _, KvRequest.Sizes _, KvRequest.Count _, KvRequest.DueKeys _ ->
           throw new IllegalArgumentException("an exchange has no " + request.op());
     };
   }
 
-  private static CompletableFuture<Answer.Builder> answer(CompletableFuture<KvAnswer> answer) {
-    return answer.thenApply(AnswerFormat::ofKeys);
+  private static CompletableFuture<Answer.Builder> encode(CompletableFuture<KvAnswer> answer) {
+    return answer.thenApply(AnswerFormat::encodeKv);
   }
 
   /**
@@ -156,7 +162,7 @@ record ExchangeCalls(
    *
    * @throws IllegalArgumentException if the call has no valid id
    */
-  private static CallOptions numbered(CallOptions options, Call call, Permit permit) {
+  private static CallOptions withIdentity(CallOptions options, Call call, Permit permit) {
     CommandId id = call.getId();
     long high = id.getClientIdHigh();
     long low = id.getClientIdLow();

@@ -1,9 +1,9 @@
 package dev.flotilla.balancer.exchange;
 
-import dev.flotilla.balancer.gate.Gate;
-import dev.flotilla.balancer.gate.OpenOperation;
-import dev.flotilla.balancer.gate.Permit;
-import dev.flotilla.balancer.lease.OwnLeases;
+import dev.flotilla.balancer.admission.AdmissionControl;
+import dev.flotilla.balancer.admission.Permit;
+import dev.flotilla.balancer.admission.TrackedOperation;
+import dev.flotilla.balancer.lease.LeaseCheckingExecutor;
 import dev.flotilla.balancer.load.OperationOutcome;
 import dev.flotilla.client.exchange.AnswerFormat;
 import dev.flotilla.client.history.HistoryReader;
@@ -39,30 +39,32 @@ import org.jspecify.annotations.Nullable;
  * that a client may set. Methods throw {@link IllegalArgumentException} for a call that is not
  * allowed.
  */
-record ExchangeKeyspaces(KvService layouts, MvccService service) {
+record ExchangeKeyspaces(KvService kvService, MvccService service) {
 
   CompletableFuture<Answer.Builder> execute(
       KeyspaceCommand call, Permit permit, CallOptions options) {
-    int group = keyspace(call.getGroup());
-    Command command = allowed(call.getCommand(), ExchangeCalls.user(permit));
+    int group = requireKeyspace(call.getGroup());
+    Command command = sanitize(call.getCommand(), ExchangeCalls.user(permit));
     Function<CallOptions, CompletableFuture<Answer.Builder>> execute =
-        left ->
-            new OwnLeases(service, group, CallDeadline.startNow(left)::left)
+        remaining ->
+            new LeaseCheckingExecutor(
+                    service, group, CallDeadline.startNow(remaining)::remainingOptions)
                 .execute(command, permit)
-                .thenApply(AnswerFormat::ofKeyspace);
+                .thenApply(AnswerFormat::encodeKeyspace);
     // As in the etcd API, renewals are not rate-limited, because a busy user would lose their
     // locks.
     MvccRequest request = new MvccRequest.Execute(group, command);
-    return recorded(
-        command.hasRenewLeases() ? null : permit.decide(request),
-        permit.begin(request),
+    return runRecorded(
+        command.hasRenewLeases() ? null : permit.authorize(request),
+        permit.beginOperation(request),
         options,
         mayReturnValue(command.getTxn())
-            ? timed -> ExchangeCalls.withPage(permit, CallDeadline.startNow(timed), execute)
+            ? timedOptions ->
+                ExchangeCalls.withPageMemory(permit, CallDeadline.startNow(timedOptions), execute)
             : execute);
   }
 
-  private static Command allowed(Command sent, String user) {
+  private static Command sanitize(Command sent, String user) {
     Command.Builder command = Command.newBuilder();
     if (sent.hasTxn() && isSimple(sent.getTxn())) {
       command.setTxn(sent.getTxn());
@@ -92,41 +94,41 @@ record ExchangeKeyspaces(KvService layouts, MvccService service) {
   private static boolean isSimple(List<RequestOp> branch) {
     return branch.size() <= 1
         && branch.stream()
-            .allMatch(one ->
-                !one.hasRequestTxn()
-                    && one.getRequestRange().getRangeEnd().isEmpty()
-                    && one.getRequestDeleteRange().getRangeEnd().isEmpty());
+            .allMatch(op ->
+                !op.hasRequestTxn()
+                    && op.getRequestRange().getRangeEnd().isEmpty()
+                    && op.getRequestDeleteRange().getRangeEnd().isEmpty());
   }
 
   private static boolean mayReturnValue(TxnRequest txn) {
     return Stream.concat(txn.getSuccessList().stream(), txn.getFailureList().stream())
-        .anyMatch(one ->
-            one.hasRequestRange()
-                || one.getRequestPut().getPrevKv()
-                || one.getRequestDeleteRange().getPrevKv());
+        .anyMatch(op ->
+            op.hasRequestRange()
+                || op.getRequestPut().getPrevKv()
+                || op.getRequestDeleteRange().getPrevKv());
   }
 
   CompletableFuture<Answer.Builder> read(
       KeyspaceQuery call, Consistency consistency, Permit permit, CallOptions options) {
     Query query = call.getQuery();
     if (query.hasRange()) {
-      return range(keyspace(call.getGroup()), query, permit, options);
+      return range(requireKeyspace(call.getGroup()), query, permit, options);
     }
     if (query.hasEvents()) {
       return events(
-          keyspace(call.getGroup()), query.getEvents(), call.getMinIndex(), permit, options);
+          requireKeyspace(call.getGroup()), query.getEvents(), call.getMinIndex(), permit, options);
     }
     if (!query.hasState()) {
       throw new IllegalArgumentException("an exchange does not take this query");
     }
     if (call.getMinIndex() > 0) {
       // This is a watch waiting for new log entries. Watches are not rate-limited.
-      return answer(awaitIndex(keyspace(call.getGroup()), call.getMinIndex(), options));
+      return encode(awaitIndex(requireKeyspace(call.getGroup()), call.getMinIndex(), options));
     }
     MvccRequest state =
         new MvccRequest.Read(
             group(call.getGroup()).id(), HistoryReader.STATE, consistency, 0, false);
-    return unless(permit.decide(state), () -> answer(service.execute(state, options)));
+    return runUnlessRefused(permit.authorize(state), () -> encode(service.execute(state, options)));
   }
 
   private CompletableFuture<Answer.Builder> range(
@@ -134,36 +136,36 @@ record ExchangeKeyspaces(KvService layouts, MvccService service) {
     int pageBytes = sent.getPageBytes();
     boolean large =
         !sent.getRange().getRangeEnd().isEmpty()
-            && (pageBytes <= 0 || pageBytes > Gate.SMALL_BYTES);
+            && (pageBytes <= 0 || pageBytes > AdmissionControl.SMALL_BYTES);
     Query query =
         Query.newBuilder().setRange(sent.getRange()).setPageBytes(large ? 0 : pageBytes).build();
     MvccRequest request = new MvccRequest.Read(group, query, Consistency.LINEARIZABLE, 0, large);
     Function<CallOptions, CompletableFuture<Answer.Builder>> read =
-        left -> answer(service.execute(request, left));
-    return recorded(
-        permit.decide(request),
-        permit.begin(request),
+        remaining -> encode(service.execute(request, remaining));
+    return runRecorded(
+        permit.authorize(request),
+        permit.beginOperation(request),
         options,
-        timed ->
+        timedOptions ->
             large
-                ? ExchangeCalls.withPage(permit, CallDeadline.startNow(timed), read)
-                : small(permit, CallDeadline.startNow(timed), read));
+                ? ExchangeCalls.withPageMemory(permit, CallDeadline.startNow(timedOptions), read)
+                : readSmall(permit, CallDeadline.startNow(timedOptions), read));
   }
 
   /**
    * Runs a read whose response is large only if a single value is. If no memory is free for such a
    * response, it is discarded, and the read is repeated once memory has been reserved.
    */
-  private static CompletableFuture<Answer.Builder> small(
+  private static CompletableFuture<Answer.Builder> readSmall(
       Permit permit,
       CallDeadline deadline,
       Function<CallOptions, CompletableFuture<Answer.Builder>> read) {
     return read.apply(deadline.options())
         .thenCompose(answer -> {
           int bytes = answer.getRead().getSerializedSize();
-          return bytes <= Gate.SMALL_BYTES || permit.tryReserve(bytes)
+          return bytes <= AdmissionControl.SMALL_BYTES || permit.tryReserve(bytes)
               ? CompletableFuture.completedFuture(answer)
-              : ExchangeCalls.withPage(permit, deadline, read);
+              : ExchangeCalls.withPageMemory(permit, deadline, read);
         });
   }
 
@@ -181,18 +183,18 @@ record ExchangeKeyspaces(KvService layouts, MvccService service) {
     Query query = Query.newBuilder().setEvents(events).build();
     MvccRequest page = new MvccRequest.Read(group, query, Consistency.STALE, minIndex, true);
     CallDeadline deadline = CallDeadline.startNow(options);
-    return unless(
-        permit.decideWatch(keys),
+    return runUnlessRefused(
+        permit.authorizeWatch(keys),
         () ->
             awaitIndex(group, minIndex, options)
                 .thenCompose(state -> {
                   if (state instanceof KvAnswer.Failed failed) {
-                    return CompletableFuture.completedFuture(AnswerFormat.ofKeys(failed));
+                    return CompletableFuture.completedFuture(AnswerFormat.encodeKv(failed));
                   }
                   // The permission may have been revoked during the wait.
                   return permit.permissions().mayRead(keys)
-                      ? ExchangeCalls.withPage(
-                          permit, deadline, left -> answer(service.execute(page, left)))
+                      ? ExchangeCalls.withPageMemory(
+                          permit, deadline, remaining -> encode(service.execute(page, remaining)))
                       : ExchangeCalls.refuse(
                           KvAnswer.FailureCode.FORBIDDEN,
                           "permission denied: the right to read the keys has ended");
@@ -208,9 +210,9 @@ record ExchangeKeyspaces(KvService layouts, MvccService service) {
    * Encodes a read's result. The keyspace's size and hash are omitted, because they cover all
    * users' keys.
    */
-  private static CompletableFuture<Answer.Builder> answer(CompletableFuture<MvccAnswer> read) {
+  private static CompletableFuture<Answer.Builder> encode(CompletableFuture<MvccAnswer> read) {
     return read.thenApply(result -> {
-      Answer.Builder answer = AnswerFormat.ofKeyspace(result);
+      Answer.Builder answer = AnswerFormat.encodeKeyspace(result);
       if (answer.getRead().hasState()) {
         answer.getReadBuilder().clearState();
       }
@@ -218,34 +220,34 @@ record ExchangeKeyspaces(KvService layouts, MvccService service) {
     });
   }
 
-  private static CompletableFuture<Answer.Builder> recorded(
+  private static CompletableFuture<Answer.Builder> runRecorded(
       KvAnswer.@Nullable Failed refused,
-      OpenOperation open,
+      TrackedOperation operation,
       CallOptions options,
       Function<CallOptions, CompletableFuture<Answer.Builder>> action) {
     if (refused != null) {
-      return open.refuse(refused).thenApply(AnswerFormat::ofKeys);
+      return operation.refuse(refused).thenApply(AnswerFormat::encodeKv);
     }
     return action
-        .apply(open.timed(options))
+        .apply(operation.withTimer(options))
         .thenApply(answer -> {
           if (answer.hasFailure()) {
-            open.fail(AnswerFormat.code(answer.getFailure()));
+            operation.fail(AnswerFormat.code(answer.getFailure()));
           } else {
-            open.end(OperationOutcome.OK, "", answer.build().getSerializedSize());
+            operation.end(OperationOutcome.OK, "", answer.build().getSerializedSize());
           }
           return answer;
         });
   }
 
-  private static CompletableFuture<Answer.Builder> unless(
+  private static CompletableFuture<Answer.Builder> runUnlessRefused(
       KvAnswer.@Nullable Failed refused, Supplier<CompletableFuture<Answer.Builder>> action) {
     return refused == null
         ? action.get()
-        : CompletableFuture.completedFuture(AnswerFormat.ofKeys(refused));
+        : CompletableFuture.completedFuture(AnswerFormat.encodeKv(refused));
   }
 
-  private int keyspace(int id) {
+  private int requireKeyspace(int id) {
     if (group(id).kind() != GroupKind.MVCC) {
       throw new IllegalArgumentException("the group " + id + " is not a keyspace");
     }
@@ -253,7 +255,7 @@ record ExchangeKeyspaces(KvService layouts, MvccService service) {
   }
 
   private GroupView group(int id) {
-    return layouts
+    return kvService
         .layout()
         .group(id)
         .filter(group -> !group.isMeta())

@@ -1,8 +1,8 @@
 package dev.flotilla.balancer.exchange;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.balancer.gate.Permit;
-import dev.flotilla.balancer.gate.RequestKind;
+import dev.flotilla.balancer.admission.Permit;
+import dev.flotilla.balancer.admission.RequestKind;
 import dev.flotilla.balancer.http.ChunkedBody;
 import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.WebRequest;
@@ -39,7 +39,8 @@ import java.util.concurrent.TimeUnit;
  * feeds that all watches of the balancer share.
  */
 record ExchangeWatches(KeyFeeds feeds) {
-  private static final String NO_KEYS = "a watch needs a range that has keys and a first one";
+  private static final String INVALID_RANGE_MESSAGE =
+      "a watch needs a range that has keys and a first one";
 
   /** Returns a response that tells proxies to forward each chunk without buffering. */
   static WebResponse unbuffered() {
@@ -57,13 +58,14 @@ record ExchangeWatches(KeyFeeds feeds) {
 
   /** Returns the current position in the change history, from which a new watch would start. */
   CompletableFuture<Answer.Builder> position(KeyRange range, Permit permit, CallOptions options) {
-    KeyInterval keys = keys(range).orElseThrow(() -> new IllegalArgumentException(NO_KEYS));
-    KvAnswer.Failed refused = permit.decideWatch(keys);
+    KeyInterval keys =
+        keys(range).orElseThrow(() -> new IllegalArgumentException(INVALID_RANGE_MESSAGE));
+    KvAnswer.Failed refused = permit.authorizeWatch(keys);
     if (refused != null) {
-      return CompletableFuture.completedFuture(AnswerFormat.ofKeys(refused));
+      return CompletableFuture.completedFuture(AnswerFormat.encodeKv(refused));
     }
     CompletableFuture<Answer.Builder> answer = new CompletableFuture<>();
-    KeyWatch watch = feeds.watch(keys, Optional.empty(), new FirstPosition(answer));
+    KeyWatch watch = feeds.watch(keys, Optional.empty(), new StartPositionListener(answer));
     watch.start();
     return answer
         .completeOnTimeout(
@@ -75,15 +77,16 @@ record ExchangeWatches(KeyFeeds feeds) {
 
   /** Starts a watch. This method must be called on the connection's event loop. */
   WebResponse open(WebRequest request, WatchKeys call) {
-    KeyInterval keys = keys(call.getRange()).orElseThrow(() -> HttpProblem.badRequest(NO_KEYS));
+    KeyInterval keys =
+        keys(call.getRange()).orElseThrow(() -> HttpProblem.badRequest(INVALID_RANGE_MESSAGE));
     WatchPosition from =
         WatchPosition.parse(call.getPosition())
             .orElseThrow(() -> HttpProblem.badRequest("the position is invalid"));
     ChunkedBody body = new ChunkedBody();
-    Updates updates = new Updates(body, keys, request.permit(), call.getKnowsTypes());
-    KvAnswer.Failed refused = request.permit().decideWatch(keys);
+    UpdateWriter updates = new UpdateWriter(body, keys, request.permit(), call.getKnowsTypes());
+    KvAnswer.Failed refused = request.permit().authorizeWatch(keys);
     if (refused != null) {
-      updates.write(AnswerFormat.ofKeys(refused));
+      updates.write(AnswerFormat.encodeKv(refused));
       body.end();
     } else if (!request.permit().countAs(RequestKind.WAITING)) {
       throw HttpProblem.overloaded("too many watches are open");
@@ -93,7 +96,7 @@ record ExchangeWatches(KeyFeeds feeds) {
               ? feeds.watch(keys, Optional.of(from), EventFilter.NOTES, updates)
               : feeds.watch(keys, Optional.of(from), updates);
       body.onReady(watch::resume);
-      request.onHangUp(watch::close);
+      request.onDisconnect(watch::close);
       watch.start();
       WatchPosition.parse(call.getAwaitedPosition()).ifPresent(watch::reportAt);
     }
@@ -106,7 +109,7 @@ record ExchangeWatches(KeyFeeds feeds) {
             WatchUpdate.newBuilder().addAllChanges(changes).setPosition(position.toString()));
   }
 
-  private record FirstPosition(CompletableFuture<Answer.Builder> answer)
+  private record StartPositionListener(CompletableFuture<Answer.Builder> answer)
       implements KeyWatch.Listener {
     @Override
     public boolean isReady() {
@@ -141,7 +144,7 @@ record ExchangeWatches(KeyFeeds feeds) {
    * @param knowsTypes whether the client understands values that are not strings, such as Redis
    *     hashes
    */
-  private record Updates(ChunkedBody body, KeyInterval keys, Permit permit, boolean knowsTypes)
+  private record UpdateWriter(ChunkedBody body, KeyInterval keys, Permit permit, boolean knowsTypes)
       implements KeyWatch.Listener {
     void write(Answer.Builder answer) {
       ByteString.Output bytes = ByteString.newOutput();
@@ -183,24 +186,24 @@ record ExchangeWatches(KeyFeeds feeds) {
      * expiry, so those events are marked as expired.
      */
     private static List<Event> withoutNotes(List<Event> changes) {
-      List<Event> shown = new ArrayList<>(changes.size());
+      List<Event> stripped = new ArrayList<>(changes.size());
       for (Event change : changes) {
         boolean isExpiry =
             change.hasNote()
-                && !shown.isEmpty()
-                && shown.getLast().getNoted()
-                && shown.getLast().getValueType() == ValueType.VALUE_TYPE_HASH_VALUE
+                && !stripped.isEmpty()
+                && stripped.getLast().getNoted()
+                && stripped.getLast().getValueType() == ValueType.VALUE_TYPE_HASH_VALUE
                 && ChangeNote.decode(change.getNote()).events().stream()
                     .allMatch(KeyEvent.HEXPIRED::equals);
         if (isExpiry) {
-          shown.add(shown.removeLast().toBuilder().setExpired(true).build());
+          stripped.add(stripped.removeLast().toBuilder().setExpired(true).build());
         }
-        shown.add(
+        stripped.add(
             change.hasNote()
                 ? change.toBuilder().clearNote().setExpired(isExpiry).build()
                 : change);
       }
-      return shown;
+      return stripped;
     }
 
     @Override

@@ -13,29 +13,30 @@ import org.jspecify.annotations.Nullable;
 
 /** Checks client certificates on a TLS port. Health probes need none. */
 public final class CertificateCheck {
-  private static final Set<String> PROBES = Set.of("/livez", "/reachz", "/readyz", "/health");
-  private static final Set<Role> CALLERS = Set.of(Role.ADMIN, Role.CLIENT, Role.USER);
+  private static final Set<String> PROBE_PATHS = Set.of("/livez", "/reachz", "/readyz", "/health");
+  private static final Set<Role> CLIENT_ROLES = Set.of(Role.ADMIN, Role.CLIENT, Role.USER);
 
   private CertificateCheck() {}
 
   /**
    * Checks that the connection may request the path.
    *
-   * @param open whether token authentication is disabled, which makes a certificate mandatory
+   * @param authDisabled whether token authentication is disabled, which makes a certificate
+   *     mandatory
    * @throws HttpProblem with status 400 for plain text on a TLS port, or 401 without a suitable
    *     certificate
    */
-  static void check(Channel connection, String path, boolean open) {
-    if (PROBES.contains(path)) {
+  static void check(Channel connection, String path, boolean authDisabled) {
+    if (PROBE_PATHS.contains(path)) {
       return;
     }
     if (TlsDetector.isPlainText(connection)) {
       throw HttpProblem.refused(400, "TLS_REQUIRED", "this port speaks https");
     }
     SSLSession session = TlsDetector.session(connection);
-    if (open
-        && !isCaller(session)
-        && !(path.equals("/metrics") && has(session, Set.of(Role.MONITOR)))) {
+    if (authDisabled
+        && !isAcceptedClient(session)
+        && !(path.equals("/metrics") && hasAnyRole(session, Set.of(Role.MONITOR)))) {
       throw HttpProblem.refused(
           401, "UNAUTHENTICATED", "show a client certificate; flotilla cert create makes one");
     }
@@ -46,8 +47,8 @@ public final class CertificateCheck {
    *
    * @param session the TLS session, or null on a port without TLS
    */
-  public static boolean isCaller(@Nullable SSLSession session) {
-    return session == null || has(session, CALLERS);
+  public static boolean isAcceptedClient(@Nullable SSLSession session) {
+    return session == null || hasAnyRole(session, CLIENT_ROLES);
   }
 
   /**
@@ -59,8 +60,8 @@ public final class CertificateCheck {
       Set<String> roles =
           switch (identity.role()) {
             case ADMIN -> Set.of(AccessRules.ROOT);
-            case CLIENT -> Set.of(AccessRules.EVERY_KEY);
-            case MONITOR -> Set.of(AccessRules.MONITOR);
+            case CLIENT -> Set.of(AccessRules.CLIENT_ROLE);
+            case MONITOR -> Set.of(AccessRules.MONITOR_ROLE);
             case USER -> Set.of();
             case BACKUP, NODE, BALANCER -> null;
           };
@@ -71,7 +72,7 @@ public final class CertificateCheck {
     return null;
   }
 
-  private static boolean has(@Nullable SSLSession session, Set<Role> roles) {
+  private static boolean hasAnyRole(@Nullable SSLSession session, Set<Role> roles) {
     return CertificateIdentity.of(session).stream()
         .anyMatch(identity -> roles.contains(identity.role()));
   }

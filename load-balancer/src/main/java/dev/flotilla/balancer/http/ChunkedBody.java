@@ -18,13 +18,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ChunkedBody {
   /** {@link #isReady} is false while this many bytes or more are unsent. */
-  private static final int READY_BYTES = 64 << 10;
+  private static final int HIGH_WATERMARK_BYTES = 64 << 10;
 
   private final AtomicLong unsentBytes = new AtomicLong();
   private volatile boolean failed;
 
   // Guarded by this.
-  private final Queue<HttpContent> pendingParts = new ArrayDeque<>();
+  private final Queue<HttpContent> pendingChunks = new ArrayDeque<>();
   private @Nullable Channel channel;
 
   private Runnable onReady = () -> {};
@@ -43,7 +43,7 @@ public final class ChunkedBody {
 
   /** Returns whether the client is keeping up, so that more data may be written. */
   public boolean isReady() {
-    return unsentBytes.get() < READY_BYTES;
+    return unsentBytes.get() < HIGH_WATERMARK_BYTES;
   }
 
   boolean isSent() {
@@ -55,26 +55,26 @@ public final class ChunkedBody {
     return failed;
   }
 
-  public void write(byte[] part) {
-    unsentBytes.addAndGet(part.length);
-    send(new DefaultHttpContent(Unpooled.wrappedBuffer(part)));
+  public void write(byte[] chunk) {
+    unsentBytes.addAndGet(chunk.length);
+    send(new DefaultHttpContent(Unpooled.wrappedBuffer(chunk)));
   }
 
   public void end() {
     send(LastHttpContent.EMPTY_LAST_CONTENT);
   }
 
-  private synchronized void send(HttpContent part) {
+  private synchronized void send(HttpContent chunk) {
     Channel to = channel;
     if (to == null) {
-      pendingParts.add(part);
+      pendingChunks.add(chunk);
       return;
     }
     try {
       // Always queued, even on the event loop, to keep writes from several threads in order.
-      to.eventLoop().execute(() -> write(to, part));
+      to.eventLoop().execute(() -> write(to, chunk));
     } catch (RejectedExecutionException e) {
-      part.release(); // the server is closed
+      chunk.release(); // the server is closed
     }
   }
 
@@ -89,21 +89,21 @@ public final class ChunkedBody {
     this.onProgress = onProgress;
     this.onEnd = onEnd;
     channel = to;
-    pendingParts.forEach(part -> write(to, part));
-    pendingParts.clear();
+    pendingChunks.forEach(chunk -> write(to, chunk));
+    pendingChunks.clear();
   }
 
-  private void write(Channel to, HttpContent part) {
-    int bytes = part.content().readableBytes();
-    boolean last = part instanceof LastHttpContent;
-    to.writeAndFlush(part)
+  private void write(Channel to, HttpContent chunk) {
+    int bytes = chunk.content().readableBytes();
+    boolean last = chunk instanceof LastHttpContent;
+    to.writeAndFlush(chunk)
         .addListener(sent -> {
           if (!sent.isSuccess()) {
             failed = true;
           }
           // One atomic update, so that a writer on another thread cannot miss onReady.
           long left = unsentBytes.addAndGet(-bytes);
-          boolean readyAgain = left < READY_BYTES && left + bytes >= READY_BYTES;
+          boolean readyAgain = left < HIGH_WATERMARK_BYTES && left + bytes >= HIGH_WATERMARK_BYTES;
           onProgress.run();
           if (last) {
             onEnd.accept(sent.isSuccess());

@@ -1,6 +1,6 @@
 package dev.flotilla.balancer.http;
 
-import dev.flotilla.balancer.gate.Caller;
+import dev.flotilla.balancer.admission.Caller;
 import dev.flotilla.balancer.http.Routes.Route;
 import dev.flotilla.balancer.http.WebResponse.ResponseMeta;
 import dev.flotilla.net.Network;
@@ -79,7 +79,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   }
 
   private final HttpConnections port;
-  private final RequestCallers callers;
+  private final RequestAuthenticator callers;
   private final Channel channel;
 
   private State state = State.IDLE;
@@ -88,20 +88,20 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   private @Nullable WebRequest request;
 
   /** The future on which the application awaits the fully received request, or null. */
-  private @Nullable CompletableFuture<WebRequest> awaited;
+  private @Nullable CompletableFuture<WebRequest> applicationRequest;
 
   /** The body of the response that is being streamed, or null. */
   private @Nullable ChunkedBody streamed;
 
   /** Runs if the caller disconnects before the response ends; may be null. */
-  private @Nullable Runnable onHangUp;
+  private @Nullable Runnable onDisconnect;
 
-  private boolean head;
+  private boolean isHead;
   private boolean http10;
   private boolean keepAlive;
 
   /** Whether the current request has been read to its end. */
-  private boolean received;
+  private boolean fullyReceived;
 
   private int discardedBytes;
 
@@ -118,7 +118,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
   private boolean inputEnded;
 
-  HttpConnection(HttpConnections port, RequestCallers callers, Channel channel) {
+  HttpConnection(HttpConnections port, RequestAuthenticator callers, Channel channel) {
     this.port = port;
     this.callers = callers;
     this.route = port.routes.unknown();
@@ -193,9 +193,9 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
       return;
     }
     state = State.RECEIVING;
-    received = false;
+    fullyReceived = false;
     deadlineNanos = now() + GRACE_NANOS;
-    head = next.method().equals(HttpMethod.HEAD);
+    isHead = next.method().equals(HttpMethod.HEAD);
     http10 = next.protocolVersion().equals(HttpVersion.HTTP_1_0);
     keepAlive = HttpUtil.isKeepAlive(next);
     route = port.routes.unknown();
@@ -203,12 +203,12 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     try {
       checkDecoded(next.decoderResult());
       String uri = originForm(next.uri());
-      int mark = uri.indexOf('?');
-      String path = mark < 0 ? uri : uri.substring(0, mark);
-      String query = mark < 0 ? null : uri.substring(mark + 1);
+      int queryStart = uri.indexOf('?');
+      String path = queryStart < 0 ? uri : uri.substring(0, queryStart);
+      String query = queryStart < 0 ? null : uri.substring(queryStart + 1);
       route = port.routes.find(next.method().name(), path);
-      port.site.check(next);
-      CertificateCheck.check(channel, path, port.gate.access().rules().isOpen());
+      port.siteCheck.check(next);
+      CertificateCheck.check(channel, path, port.admission.access().rules().isOpen());
       if (next.headers().contains(HttpHeaderNames.EXPECT)
           && !HttpUtil.is100ContinueExpected(next)) {
         throw HttpProblem.refused(417, "BAD_REQUEST", "only 100-continue can be expected");
@@ -221,7 +221,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     WebApplication application = port.application;
     if (application != null && application.serves(incoming.path())) {
       state = State.HANDLING;
-      answerWith(() -> application.handle(incoming));
+      respondWith(() -> application.handle(incoming));
     } else {
       admit(incoming, route);
     }
@@ -229,7 +229,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
   /** Passes the request through admission control, and starts reading its body. */
   private void admit(IncomingRequest incoming, RequestPolicy policy) {
-    CompletableFuture<Void> keys = callers.awaitKeys(incoming.head().headers(), policy.level());
+    CompletableFuture<Void> keys = callers.awaitJwtKeys(incoming.head().headers(), policy.level());
     if (keys == null) {
       admitNow(incoming, policy);
     } else {
@@ -245,9 +245,10 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     state = State.RECEIVING;
     deadlineNanos = now() + GRACE_NANOS;
     try {
-      Caller caller = callers.of(incoming.head().headers(), policy.level(), incoming.path());
+      Caller caller =
+          callers.authenticate(incoming.head().headers(), policy.level(), incoming.path());
       // Stored first, so that the request is released if it is refused.
-      request = new WebRequest(this, incoming, policy, port.gate.uncounted(caller));
+      request = new WebRequest(this, incoming, policy, port.admission.newUncountedPermit(caller));
       request.admit();
     } catch (HttpProblem e) {
       refuse(e);
@@ -264,7 +265,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
       IncomingRequest incoming, RequestPolicy policy) {
     CompletableFuture<WebRequest> complete = new CompletableFuture<>();
     onLoop(() -> {
-      awaited = complete;
+      applicationRequest = complete;
       admit(incoming, policy);
     });
     return complete;
@@ -317,14 +318,14 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
       deadlineNanos += part.content().readableBytes() * NANOS_PER_BYTE;
       incoming.add(part.content());
       if (part instanceof LastHttpContent) {
-        received = true;
+        fullyReceived = true;
         incoming.complete();
       }
     } catch (HttpProblem e) {
       refuse(e);
       return;
     }
-    if (received) {
+    if (fullyReceived) {
       state = State.HANDLING;
       handle(incoming);
     } else {
@@ -343,7 +344,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
   @Override
   public void userEventTriggered(ChannelHandlerContext context, Object event) {
-    if (event instanceof ChannelInputShutdownEvent && onHangUp != null) {
+    if (event instanceof ChannelInputShutdownEvent && onDisconnect != null) {
       channel.close();
     } else if (event instanceof ChannelInputShutdownEvent) {
       inputEnded = true;
@@ -364,41 +365,41 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   // ---- handling ----
 
   /** Registers the disconnect action and keeps reading, as only a read detects a disconnect. */
-  void watchForHangUp(Runnable action) {
-    onHangUp = action;
+  void watchForDisconnect(Runnable action) {
+    onDisconnect = action;
     channel.read();
   }
 
   private void handle(WebRequest complete) {
-    CompletableFuture<WebRequest> waiting = awaited;
+    CompletableFuture<WebRequest> waiting = applicationRequest;
     if (waiting != null) {
-      awaited = null;
+      applicationRequest = null;
       waiting.complete(complete);
       return;
     }
     switch (route.handler()) {
-      case Handler.Async async -> answerWith(() -> async.handle(complete));
+      case Handler.Async async -> respondWith(() -> async.handle(complete));
       case Handler.Blocking blocking ->
-          onThread(() -> {
+          runBlocking(() -> {
             try {
               WebResponse response = blocking.handle(complete);
               onLoop(() -> respond(response));
             } catch (RuntimeException e) {
-              onLoop(() -> answer(null, e));
+              onLoop(() -> onHandled(null, e));
             }
           });
     }
   }
 
-  private void answerWith(Supplier<CompletableFuture<WebResponse>> handler) {
+  private void respondWith(Supplier<CompletableFuture<WebResponse>> handler) {
     try {
-      handler.get().whenComplete((response, failure) -> onLoop(() -> answer(response, failure)));
+      handler.get().whenComplete((response, failure) -> onLoop(() -> onHandled(response, failure)));
     } catch (RuntimeException e) {
-      answer(null, e);
+      onHandled(null, e);
     }
   }
 
-  private void answer(@Nullable WebResponse response, @Nullable Throwable failure) {
+  private void onHandled(@Nullable WebResponse response, @Nullable Throwable failure) {
     if (response != null) {
       respond(response);
       return;
@@ -421,9 +422,9 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     }
   }
 
-  private void onThread(Runnable action) {
+  private void runBlocking(Runnable action) {
     try {
-      port.threads.execute(action);
+      port.blockingExecutor.execute(action);
     } catch (RejectedExecutionException e) {
       log.debug("a request came after the server was closed", e);
       channel.close();
@@ -433,11 +434,11 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   // ---- responding ----
 
   private void refuse(HttpProblem problem) {
-    CompletableFuture<WebRequest> waiting = awaited;
+    CompletableFuture<WebRequest> waiting = applicationRequest;
     if (waiting == null) {
       respond(route.errors().apply(problem));
     } else {
-      awaited = null;
+      applicationRequest = null;
       state = State.HANDLING;
       waiting.completeExceptionally(problem); // the application responds
     }
@@ -447,24 +448,25 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     state = State.WRITING;
     deadlineNanos = now() + GRACE_NANOS;
     port.countIfRefusal(response.status);
-    if (head || route.method().equals("GET")) {
+    if (isHead || route.method().equals("GET")) {
       response.forbidCaching();
     }
-    boolean last = !received || !keepAlive || port.isClosing();
+    boolean last = !fullyReceived || !keepAlive || port.isClosing();
     ChunkedBody chunks = response.chunks;
     if (chunks == null) {
-      HttpResponse full = response.toNetty(head, last, http10);
+      HttpResponse full = response.toNetty(isHead, last, http10);
       deadlineNanos += response.bodyBytes() * NANOS_PER_BYTE;
-      channel.writeAndFlush(full).addListener(sent -> sent(sent.isSuccess(), last));
+      channel.writeAndFlush(full).addListener(sent -> onSent(sent.isSuccess(), last));
       return;
     }
     boolean closes = last || http10;
-    ChannelFuture headers = channel.writeAndFlush(response.toNetty(head, closes || head, http10));
-    if (head) {
+    ChannelFuture headers =
+        channel.writeAndFlush(response.toNetty(isHead, closes || isHead, http10));
+    if (isHead) {
       headers.addListener(ChannelFutureListener.CLOSE); // also ends the stream
     }
     streamed = chunks;
-    chunks.open(channel, () -> deadlineNanos = now() + GRACE_NANOS, ok -> sent(ok, closes));
+    chunks.open(channel, () -> deadlineNanos = now() + GRACE_NANOS, ok -> onSent(ok, closes));
     if (response.writer != null) {
       write(response.writer, chunks);
     }
@@ -473,29 +475,29 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   private void write(WebResponse.Stream writer, ChunkedBody body) {
     OutputStream out =
         new BufferedOutputStream(new ResponseStream(body), ResponseStream.CHUNK_BYTES);
-    onThread(() -> {
+    runBlocking(() -> {
       try {
         writer.writeTo(out);
         out.flush();
         body.end();
       } catch (IOException e) {
         log.debug("the caller disconnected before its response was written", e);
-        onLoop(() -> sent(false, true));
+        onLoop(() -> onSent(false, true));
       } catch (RuntimeException e) {
         // The caller sees a truncated response.
         log.error("a response failed after its headers were sent", e);
-        onLoop(() -> sent(false, true));
+        onLoop(() -> onSent(false, true));
       }
     });
   }
 
-  private void sent(boolean success, boolean last) {
+  private void onSent(boolean success, boolean last) {
     streamed = null;
-    onHangUp = null;
+    onDisconnect = null;
     releaseRequest();
     if (!success) {
       channel.close();
-    } else if (!received && !inputEnded) {
+    } else if (!fullyReceived && !inputEnded) {
       state = State.DISCARDING;
       deadlineNanos = now() + GRACE_NANOS;
       if (channel instanceof DuplexChannel duplex) {
@@ -533,12 +535,12 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     if (!channel.isActive()) {
       return;
     }
-    long left = deadlineNanos - now();
+    long remainingNanos = deadlineNanos - now();
     boolean waitsForServer = state == State.HANDLING || (streamed != null && streamed.isSent());
     if (waitsForServer) {
       scheduleCheck(GRACE_NANOS);
-    } else if (left > 0) {
-      scheduleCheck(left);
+    } else if (remainingNanos > 0) {
+      scheduleCheck(remainingNanos);
     } else if (state == State.RECEIVING) {
       refuse(HttpProblem.refused(408, "TIMEOUT", "the request arrived too slowly"));
       scheduleCheck(GRACE_NANOS);
@@ -558,10 +560,10 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
   @Override
   public void channelInactive(ChannelHandlerContext context) {
-    Runnable hangUp = onHangUp;
-    if (hangUp != null) {
-      onHangUp = null;
-      hangUp.run();
+    Runnable action = onDisconnect;
+    if (action != null) {
+      onDisconnect = null;
+      action.run();
     }
     messages.forEach(ReferenceCountUtil::release);
     messages.clear();

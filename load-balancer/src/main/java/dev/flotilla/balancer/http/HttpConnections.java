@@ -1,7 +1,7 @@
 package dev.flotilla.balancer.http;
 
-import dev.flotilla.balancer.gate.Gate;
-import dev.flotilla.balancer.gate.GateLimits;
+import dev.flotilla.balancer.admission.AdmissionControl;
+import dev.flotilla.balancer.admission.AdmissionLimits;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.Channel;
@@ -32,10 +32,10 @@ public final class HttpConnections implements AutoCloseable {
   static final int MAX_LINE_BYTES = 16 << 10;
   static final int MAX_HEADER_BYTES = 32 << 10;
   private static final int MAX_CONNECTIONS = 10_000;
-  static final int MAX_CALLER_CONNECTIONS = MAX_CONNECTIONS / GateLimits.CALLER_SHARE;
+  static final int MAX_CALLER_CONNECTIONS = MAX_CONNECTIONS / AdmissionLimits.CALLER_SHARE;
   private static final int KEEP_ALIVE_SECONDS = 60;
 
-  private static final int[] REFUSALS = {
+  private static final int[] REJECTION_STATUSES = {
     400, 401, 403, 405, 408, 411, 413, 414, 415, 417, 421, 429, 431
   };
 
@@ -44,26 +44,27 @@ public final class HttpConnections implements AutoCloseable {
   /** The application that serves the remaining paths, or null if the routes serve all requests. */
   final @Nullable WebApplication application;
 
-  final SiteCheck site;
-  final Gate gate;
+  final SiteCheck siteCheck;
+  final AdmissionControl admission;
 
   /** The executor for blocking handlers. */
-  final ExecutorService threads;
+  final ExecutorService blockingExecutor;
 
   private final Set<String> proxies;
   private final Map<Integer, Counter> refusals = new HashMap<>();
   private volatile boolean closing;
   private final ChannelGroup connections = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
-  private final Duration drain;
+  private final Duration drainTimeout;
 
   /** The number of connections from each address. */
-  private final Map<String, Integer> addresses = new ConcurrentHashMap<>();
+  private final Map<String, Integer> countByAddress = new ConcurrentHashMap<>();
 
-  public HttpConnections(HttpOptions options, Routes routes, Gate gate, MeterRegistry registry) {
-    this(options, routes, null, gate, registry, newThreads());
+  public HttpConnections(
+      HttpOptions options, Routes routes, AdmissionControl admission, MeterRegistry registry) {
+    this(options, routes, null, admission, registry, newBlockingExecutor());
   }
 
-  static ExecutorService newThreads() {
+  static ExecutorService newBlockingExecutor() {
     return Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("http").factory());
   }
 
@@ -71,17 +72,17 @@ public final class HttpConnections implements AutoCloseable {
       HttpOptions options,
       Routes routes,
       @Nullable WebApplication application,
-      Gate gate,
+      AdmissionControl admission,
       MeterRegistry registry,
-      ExecutorService threads) {
+      ExecutorService blockingExecutor) {
     this.routes = routes;
     this.application = application;
-    this.site = new SiteCheck(options.hostNames());
-    this.gate = gate;
-    this.threads = threads;
+    this.siteCheck = new SiteCheck(options.hostNames());
+    this.admission = admission;
+    this.blockingExecutor = blockingExecutor;
     this.proxies = options.proxies();
-    this.drain = options.drain();
-    for (int status : REFUSALS) {
+    this.drainTimeout = options.drain();
+    for (int status : REJECTION_STATUSES) {
       refusals.put(
           status,
           Counter.builder("flotilla_balancer_refused")
@@ -94,7 +95,7 @@ public final class HttpConnections implements AutoCloseable {
 
     Optional.ofNullable(options.credentials())
         .ifPresent(credentials ->
-            credentials.onCheck(() -> connections.forEach(credentials::closeIfInvalid)));
+            credentials.addCheckListener(() -> connections.forEach(credentials::closeIfInvalid)));
   }
 
   void countIfRefusal(int status) {
@@ -114,7 +115,7 @@ public final class HttpConnections implements AutoCloseable {
     channel.config().setAutoRead(false);
     // A caller may half-close after the request, as nc does, and still read the response.
     channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
-    String address = name(channel);
+    String address = remoteIp(channel);
     if (connections.size() >= MAX_CONNECTIONS || closing || !admitAddress(channel, address)) {
       channel.close();
       return;
@@ -127,16 +128,17 @@ public final class HttpConnections implements AutoCloseable {
                 new HttpDecoderConfig()
                     .setMaxInitialLineLength(maxLineBytes)
                     .setMaxHeaderSize(MAX_HEADER_BYTES)),
-            new HttpConnection(this, new RequestCallers(gate, proxies, address, channel), channel));
+            new HttpConnection(
+                this, new RequestAuthenticator(admission, proxies, address, channel), channel));
   }
 
   /** Enforces the per-address limit, so that one caller cannot use up all connections. */
   private boolean admitAddress(Channel channel, String address) {
-    int count = addresses.merge(address, 1, Integer::sum);
+    int count = countByAddress.merge(address, 1, Integer::sum);
     channel
         .closeFuture()
         .addListener(closed ->
-            addresses.computeIfPresent(address, (_, open) -> open == 1 ? null : open - 1));
+            countByAddress.computeIfPresent(address, (_, open) -> open == 1 ? null : open - 1));
     return count <= MAX_CALLER_CONNECTIONS || proxies.contains(address);
   }
 
@@ -154,7 +156,7 @@ public final class HttpConnections implements AutoCloseable {
     }
   }
 
-  private static String name(Channel channel) {
+  private static String remoteIp(Channel channel) {
     return channel.remoteAddress() instanceof InetSocketAddress address
         ? address.getAddress().getHostAddress()
         : "unknown";
@@ -165,8 +167,8 @@ public final class HttpConnections implements AutoCloseable {
   public void close() {
     closing = true;
     connections.forEach(channel -> channel.pipeline().get(HttpConnection.class).closeWhenIdle());
-    connections.newCloseFuture().awaitUninterruptibly(drain.toNanos(), TimeUnit.NANOSECONDS);
+    connections.newCloseFuture().awaitUninterruptibly(drainTimeout.toNanos(), TimeUnit.NANOSECONDS);
     connections.close();
-    threads.shutdownNow(); // interrupts requests that still wait
+    blockingExecutor.shutdownNow(); // interrupts requests that still wait
   }
 }

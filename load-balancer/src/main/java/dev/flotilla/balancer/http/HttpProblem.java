@@ -20,7 +20,7 @@ public final class HttpProblem extends RuntimeException {
   private final ResponseMeta meta;
 
   /** The index of the transaction's operation that caused the problem, or -1 if there is none. */
-  private final int op;
+  private final int operationIndex;
 
   public HttpProblem(
       int status,
@@ -39,19 +39,19 @@ public final class HttpProblem extends RuntimeException {
       boolean retryable,
       ResponseMeta meta,
       String detail,
-      int op) {
+      int operationIndex) {
     super(detail, null, false, false);
     this.status = status;
     this.code = code;
     this.outcome = outcome;
     this.retryable = retryable;
     this.meta = meta;
-    this.op = op;
+    this.operationIndex = operationIndex;
   }
 
   /**
    * Returns a copy that attributes the problem to one operation of a transaction, in the field
-   * {@code op}.
+   * {@code operationIndex}.
    */
   public HttpProblem ofOperation(int index, String newDetail) {
     return new HttpProblem(status, code, outcome, retryable, meta, newDetail, index);
@@ -117,7 +117,7 @@ public final class HttpProblem extends RuntimeException {
    * Returns the problem for a request that got no response from the cluster, and so may have taken
    * effect.
    */
-  public static HttpProblem unconfirmed(String detail) {
+  public static HttpProblem outcomeUnknown(String detail) {
     return new HttpProblem(
         503, "UNAVAILABLE", OutcomeCode.UNKNOWN, true, ResponseMeta.NONE, detail);
   }
@@ -157,7 +157,7 @@ public final class HttpProblem extends RuntimeException {
             .put("outcome", outcome.text())
             .put("retryable", retryable)
             .put("group", meta.group().equals(ResponseMeta.NO_GROUP) ? null : meta.group());
-    return op < 0 ? document : document.put("op", op);
+    return operationIndex < 0 ? document : document.put("op", operationIndex);
   }
 
   private String title() {

@@ -84,7 +84,7 @@ public final class JsonBody {
       while (json.nextToken() == JsonToken.PROPERTY_NAME) {
         String name = json.currentName();
         if (!required.contains(name) && !optional.contains(name)) {
-          throw HttpProblem.badRequest("there is no field " + shortened(name));
+          throw HttpProblem.badRequest("there is no field " + truncate(name));
         }
         if (json.nextToken() != JsonToken.VALUE_STRING) {
           throw HttpProblem.badRequest("the field " + name + " must be a string");
@@ -117,11 +117,11 @@ public final class JsonBody {
    */
   public static void requireUtf8(byte[] body) {
     if (!UnsafeByteOperations.unsafeWrap(body).isValidUtf8()) {
-      throw HttpProblem.badRequest("the body is not UTF-8 text: " + firstWrongByte(body));
+      throw HttpProblem.badRequest("the body is not UTF-8 text: " + describeInvalidByte(body));
     }
   }
 
-  private static String firstWrongByte(byte[] body) {
+  private static String describeInvalidByte(byte[] body) {
     ByteBuffer bytes = ByteBuffer.wrap(body);
     CharsetDecoder decoder = StandardCharsets.UTF_8.newDecoder();
     CharBuffer ignored = CharBuffer.allocate(4_096);
@@ -144,7 +144,7 @@ public final class JsonBody {
 
   /** Returns the cause and position of a parse error. Columns are counted in bytes. */
   public static String describe(JacksonException error) {
-    String cause = ParserMessages.plain(error.getOriginalMessage());
+    String cause = ParserMessages.simplify(error.getOriginalMessage());
     TokenStreamLocation at = error.getLocation();
     return at == null || at.getLineNr() < 1
         ? cause
@@ -171,7 +171,7 @@ public final class JsonBody {
     return bytes;
   }
 
-  public static String shortened(String name) {
+  public static String truncate(String name) {
     return name.length() > MAX_NAME_CHARS ? name.substring(0, MAX_NAME_CHARS) + "..." : name;
   }
 }

@@ -24,7 +24,7 @@ public final class JsonBytes {
   /** Appends JSON text unchanged; ASCII only. */
   public JsonBytes raw(String ascii) {
     int count = ascii.length();
-    reserve(count);
+    ensureCapacity(count);
     for (int i = 0; i < count; i++) {
       bytes[length++] = (byte) ascii.charAt(i);
     }
@@ -57,7 +57,7 @@ public final class JsonBytes {
 
   /** Appends escaped string content without quotes. The bytes must be valid UTF-8. */
   public JsonBytes escaped(byte[] utf8) {
-    reserve(utf8.length + 16);
+    ensureCapacity(utf8.length + 16);
     for (byte b : utf8) {
       escaped(b);
     }
@@ -70,7 +70,7 @@ public final class JsonBytes {
       return escaped(text.toString(StandardCharsets.UTF_8).getBytes(StandardCharsets.UTF_8));
     }
     int count = text.size();
-    reserve(count + 16);
+    ensureCapacity(count + 16);
     for (int i = 0; i < count; i++) {
       escaped(text.byteAt(i));
     }
@@ -79,7 +79,7 @@ public final class JsonBytes {
 
   private void escaped(byte b) {
     if ((b >= 0 && b < 0x20) || b == '"' || b == '\\') {
-      reserve(6);
+      ensureCapacity(6);
       bytes[length++] = '\\';
       switch (b) {
         case '"', '\\' -> bytes[length++] = b;
@@ -96,20 +96,20 @@ public final class JsonBytes {
       }
     } else {
       if (length == bytes.length) {
-        reserve(1);
+        ensureCapacity(1);
       }
       bytes[length++] = b;
     }
   }
 
-  private void reserve(int more) {
+  private void ensureCapacity(int more) {
     if (bytes.length - length < more) {
       bytes = Arrays.copyOf(bytes, Math.max(bytes.length * 2, length + more));
     }
   }
 
   /** Writes the buffer to the stream and clears it. */
-  public void moveTo(OutputStream out) throws IOException {
+  public void drainTo(OutputStream out) throws IOException {
     out.write(bytes, 0, length);
     length = 0;
     if (bytes.length > MAX_KEPT_BYTES) {

@@ -32,7 +32,7 @@ public final class QueryString {
         int equals = PercentCoding.indexOf(bytes, (byte) '=', from, to);
         String name = text(PercentCoding.decode(bytes, from, equals, true));
         if (!known.contains(name)) {
-          throw HttpProblem.badRequest("there is no parameter " + JsonBody.shortened(name));
+          throw HttpProblem.badRequest("there is no parameter " + JsonBody.truncate(name));
         }
         byte[] value = PercentCoding.decode(bytes, Math.min(equals + 1, to), to, true);
         if (query.parameters.put(name, value) != null) {

@@ -1,15 +1,15 @@
 package dev.flotilla.balancer.http;
 
-import dev.flotilla.balancer.access.Level;
+import dev.flotilla.balancer.access.Privilege;
 
 /** The requirements that admission control checks for an HTTP request before its body is read. */
 public interface RequestPolicy {
 
   /**
-   * Returns the privilege that the caller needs. With {@link Level#USER}, key permissions are
+   * Returns the privilege that the caller needs. With {@link Privilege#USER}, key permissions are
    * checked per operation.
    */
-  Level level();
+  Privilege level();
 
   /**
    * Returns whether the request counts against the limit on data operations in flight. Operators'

@@ -24,14 +24,14 @@ public final class RequestValues {
   }
 
   static boolean flag(String name, String text) {
-    return read(name, Booleans.FORM, () -> Booleans.parse(text));
+    return read(name, Booleans.EXPECTED_FORMAT, () -> Booleans.parse(text));
   }
 
-  private static <T> T read(String name, String form, Supplier<T> parser) {
+  private static <T> T read(String name, String expectedFormat, Supplier<T> parser) {
     try {
       return parser.get();
     } catch (InvalidValueException e) {
-      throw HttpProblem.badRequest(name + " must be " + form + ", " + e.found());
+      throw HttpProblem.badRequest(name + " must be " + expectedFormat + ", " + e.found());
     }
   }
 }

@@ -1,6 +1,6 @@
 package dev.flotilla.balancer.http;
 
-import dev.flotilla.balancer.access.Level;
+import dev.flotilla.balancer.access.Privilege;
 import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -37,14 +37,14 @@ public final class Routes {
   public Routes(List<Route> routes, Function<HttpProblem, WebResponse> errors) {
     this.errors = errors;
     this.unknown =
-        none(_ -> {
+        fallbackRoute(_ -> {
           throw HttpProblem.noSuchPath();
         });
     this.all = List.copyOf(routes);
     for (Route route : all) {
       int variable = route.path().indexOf('{');
-      Map<String, Map<String, Route>> where = variable < 0 ? byPath : byPrefix;
-      where
+      Map<String, Map<String, Route>> table = variable < 0 ? byPath : byPrefix;
+      table
           .computeIfAbsent(
               variable < 0 ? route.path() : route.path().substring(0, variable),
               path -> new LinkedHashMap<>())
@@ -74,7 +74,9 @@ public final class Routes {
     if (route == null && method.equals("HEAD")) {
       route = methods.get("GET");
     }
-    return route == null ? otherMethod(method, String.join(", ", methods.keySet())) : route;
+    return route == null
+        ? unsupportedMethodRoute(method, String.join(", ", methods.keySet()))
+        : route;
   }
 
   /** The fallback route, which returns 404. */
@@ -82,8 +84,8 @@ public final class Routes {
     return unknown;
   }
 
-  private Route none(Handler.Blocking handler) {
-    return new Route("GET", "", 0, false, Level.ANYONE, handler, errors);
+  private Route fallbackRoute(Handler.Blocking handler) {
+    return new Route("GET", "", 0, false, Privilege.ANYONE, handler, errors);
   }
 
   private @Nullable Map<String, Route> methods(String path) {
@@ -96,14 +98,14 @@ public final class Routes {
         return prefix.getValue();
       }
     }
-    return byPath.get(plain(path));
+    return byPath.get(normalize(path));
   }
 
   /**
    * Percent-decodes the path and strips its parameters, so that {@code /r%65quest;a=b} becomes
    * {@code /request}.
    */
-  private static String plain(String path) {
+  private static String normalize(String path) {
     int end = path.indexOf(';');
     byte[] bytes = (end < 0 ? path : path.substring(0, end)).getBytes(StandardCharsets.ISO_8859_1);
     try {
@@ -114,8 +116,8 @@ public final class Routes {
     }
   }
 
-  private Route otherMethod(String method, String allowed) {
-    return none(_ ->
+  private Route unsupportedMethodRoute(String method, String allowed) {
+    return fallbackRoute(_ ->
         (method.equals("OPTIONS")
                 ? new WebResponse(204)
                 : errors.apply(HttpProblem.methodNotAllowed(method)))
@@ -135,28 +137,30 @@ public final class Routes {
       String path,
       int maxBodyBytes,
       boolean admitted,
-      Level level,
+      Privilege level,
       Handler handler,
       Function<HttpProblem, WebResponse> errors)
       implements RequestPolicy {
 
     /** A route that reads or changes data. */
     public static Route data(String method, String path, int maxBodyBytes, Handler.Async handler) {
-      return new Route(method, path, maxBodyBytes, true, Level.USER, handler, WebResponse::problem);
+      return new Route(
+          method, path, maxBodyBytes, true, Privilege.USER, handler, WebResponse::problem);
     }
 
     /** A route that reads or changes data and blocks. */
     public static Route data(
         String method, String path, int maxBodyBytes, Handler.Blocking handler) {
-      return new Route(method, path, maxBodyBytes, true, Level.USER, handler, WebResponse::problem);
+      return new Route(
+          method, path, maxBodyBytes, true, Privilege.USER, handler, WebResponse::problem);
     }
 
     /** Returns a read-only route for operators, which is served even under overload. */
     public static Route page(String path, Handler.Blocking handler) {
-      return new Route("GET", path, 0, false, Level.OBSERVE, handler, WebResponse::problem);
+      return new Route("GET", path, 0, false, Privilege.OBSERVE, handler, WebResponse::problem);
     }
 
-    public Route withLevel(Level needed) {
+    public Route withLevel(Privilege needed) {
       return new Route(method, path, maxBodyBytes, admitted, needed, handler, errors);
     }
 

@@ -36,7 +36,7 @@ public final class SiteCheck {
   private static final List<String> PRIVATE_DOMAINS =
       List.of(".localhost", ".local", ".internal", ".test", ".home.arpa", ".svc");
 
-  private static final Set<HttpMethod> SAFE =
+  private static final Set<HttpMethod> SAFE_METHODS =
       Set.of(HttpMethod.GET, HttpMethod.HEAD, HttpMethod.OPTIONS);
 
   private static final Pattern URL = Pattern.compile("[A-Za-z]+://([^/?]*)");
@@ -64,7 +64,7 @@ public final class SiteCheck {
     if (host != null) {
       checkHost(host);
     }
-    if (!SAFE.contains(request.method()) && isCrossSite(headers, host)) {
+    if (!SAFE_METHODS.contains(request.method()) && isCrossSite(headers, host)) {
       throw HttpProblem.refused(403, "FORBIDDEN", "pages of other sites may not change anything");
     }
   }
@@ -119,7 +119,7 @@ public final class SiteCheck {
     throw HttpProblem.refused(
         421,
         "UNKNOWN_HOST",
-        "the host name " + JsonBody.shortened(name) + " is not listed in balancer.host-names");
+        "the host name " + JsonBody.truncate(name) + " is not listed in balancer.host-names");
   }
 
   private static boolean isPrivate(String name) {

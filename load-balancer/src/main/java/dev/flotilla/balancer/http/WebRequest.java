@@ -1,9 +1,9 @@
 package dev.flotilla.balancer.http;
 
-import dev.flotilla.balancer.access.Level;
-import dev.flotilla.balancer.gate.Caller;
-import dev.flotilla.balancer.gate.Permit;
-import dev.flotilla.balancer.gate.RequestKind;
+import dev.flotilla.balancer.access.Privilege;
+import dev.flotilla.balancer.admission.Caller;
+import dev.flotilla.balancer.admission.Permit;
+import dev.flotilla.balancer.admission.RequestKind;
 import dev.flotilla.client.routing.TraceParent;
 import io.netty.buffer.ByteBuf;
 import io.netty.handler.codec.http.HttpHeaderNames;
@@ -30,7 +30,7 @@ public final class WebRequest {
   private final String path;
   private final @Nullable String query;
   private final int maxBodyBytes;
-  private final int announcedBytes;
+  private final int contentLength;
   private final RequestPolicy policy;
   private final Permit permit;
   private byte[] body = {};
@@ -45,10 +45,10 @@ public final class WebRequest {
     this.maxBodyBytes = policy.maxBodyBytes();
     this.policy = policy;
     this.permit = permit;
-    this.announcedBytes = (int) Math.min(HttpUtil.getContentLength(head, 0L), maxBodyBytes);
+    this.contentLength = (int) Math.min(HttpUtil.getContentLength(head, 0L), maxBodyBytes);
     CharSequence parent = head.headers().get(TRACE_PARENT);
     if (parent != null) {
-      permit.attach(TraceParent.of(parent, header(TraceParent.STATE_HEADER)));
+      permit.setContext(TraceParent.of(parent, header(TraceParent.STATE_HEADER)));
     }
   }
 
@@ -106,8 +106,8 @@ public final class WebRequest {
    * Registers an action to run if the caller disconnects before the response ends. A half-close
    * then counts as a disconnect. Only a {@link Handler.Async} may call this, before it returns.
    */
-  public void onHangUp(Runnable action) {
-    connection.watchForHangUp(action);
+  public void onDisconnect(Runnable action) {
+    connection.watchForDisconnect(action);
   }
 
   // ---- receiving ----
@@ -147,22 +147,22 @@ public final class WebRequest {
    *
    * @throws HttpProblem with status 413 if the body is too large, or 429 if no memory is available
    */
-  void add(ByteBuf part) {
-    int count = part.readableBytes();
+  void add(ByteBuf chunk) {
+    int count = chunk.readableBytes();
     if (count == 0 || maxBodyBytes == 0) {
       return; // routes without a body ignore one, as GET does
     }
     if (count > maxBodyBytes - received) {
       throw tooLarge();
     }
-    if (!permit.receive(count)) {
+    if (!permit.tryReserveReceived(count)) {
       throw HttpProblem.overloaded("the requests in flight use all memory for requests");
     }
     int needed = received + count;
     if (needed > body.length) {
-      body = Arrays.copyOf(body, Math.max(needed, Math.min(2 * needed, announcedBytes)));
+      body = Arrays.copyOf(body, Math.max(needed, Math.min(2 * needed, contentLength)));
     }
-    part.readBytes(body, received, count);
+    chunk.readBytes(body, received, count);
     received = needed;
   }
 
@@ -175,7 +175,7 @@ public final class WebRequest {
    */
   void complete() {
     if (!policy.admitted()) {
-      countAs(policy.level() == Level.ANYONE ? RequestKind.PROBE : RequestKind.QUERY);
+      countAs(policy.level() == Privilege.ANYONE ? RequestKind.PROBE : RequestKind.QUERY);
     }
     body = received == body.length ? body : Arrays.copyOf(body, received);
   }

@@ -1,6 +1,6 @@
 package dev.flotilla.balancer.http;
 
-import dev.flotilla.balancer.gate.Gate;
+import dev.flotilla.balancer.admission.AdmissionControl;
 import dev.flotilla.net.Network;
 import dev.flotilla.tls.Credentials;
 import dev.flotilla.tls.TlsDetector;
@@ -30,7 +30,7 @@ public final class WebServer implements AutoCloseable {
    * keys (prefix, start, end and cursor), and percent-encoding needs up to three characters per
    * byte.
    */
-  private static final int LINE_KEYS = 12;
+  private static final int REQUEST_LINE_KEY_FACTOR = 12;
 
   private final Channel listener;
   private final int port;
@@ -51,18 +51,25 @@ public final class WebServer implements AutoCloseable {
       HttpOptions options,
       Routes routes,
       WebApplication application,
-      Gate gate,
+      AdmissionControl admission,
       Network network,
       MeterRegistry registry)
       throws IOException {
     InetAddress address = address(options.host());
     HttpConnections connections =
         new HttpConnections(
-            options, routes, application, gate, registry, HttpConnections.newThreads());
+            options,
+            routes,
+            application,
+            admission,
+            registry,
+            HttpConnections.newBlockingExecutor());
     Credentials credentials = options.credentials();
     SslContext tls = credentials == null ? null : credentials.forPublicServer("http/1.1");
     int maxLineBytes =
-        Math.max(HttpConnections.MAX_LINE_BYTES, LINE_KEYS * gate.limits().maxKeyBytes());
+        Math.max(
+            HttpConnections.MAX_LINE_BYTES,
+            REQUEST_LINE_KEY_FACTOR * admission.limits().maxKeyBytes());
     ChannelFuture bound =
         new ServerBootstrap()
             .group(network.loops())

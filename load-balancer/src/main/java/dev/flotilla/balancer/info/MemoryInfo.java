@@ -53,7 +53,7 @@ public final class MemoryInfo {
       int database, Predicate<KeyInterval> isVisible, BiConsumer<String, Object> out) {
     long committedHeap = Runtime.getRuntime().totalMemory();
     long usedHeap = Math.max(1, committedHeap - Runtime.getRuntime().freeMemory());
-    Optional<QuotaStatus> quota = quotaOver(database, isVisible);
+    Optional<QuotaStatus> quota = quotaCovering(database, isVisible);
     long used = quota.map(QuotaStatus::usedBytes).orElse(usedHeap);
     long limit = limitOf(quota);
     addBytes("used_memory", used, out);
@@ -71,7 +71,7 @@ public final class MemoryInfo {
 
   /** Returns the value of {@code maxmemory}, which CONFIG GET also reports. */
   public long maxMemory(int database, Predicate<KeyInterval> isVisible) {
-    return limitOf(quotaOver(database, isVisible));
+    return limitOf(quotaCovering(database, isVisible));
   }
 
   public void resetPeaks() {
@@ -82,7 +82,7 @@ public final class MemoryInfo {
     return quota.map(QuotaStatus::effectiveLimitBytes).orElse(0L);
   }
 
-  private Optional<QuotaStatus> quotaOver(int database, Predicate<KeyInterval> isVisible) {
+  private Optional<QuotaStatus> quotaCovering(int database, Predicate<KeyInterval> isVisible) {
     String prefix = RedisKeys.prefix(database).toStringUtf8();
     return quotas.get().stream()
         .filter(quota -> prefix.startsWith(quota.prefix()))
@@ -93,11 +93,11 @@ public final class MemoryInfo {
 
   private static void addBytes(String field, long bytes, BiConsumer<String, Object> out) {
     out.accept(field, bytes);
-    out.accept(field + "_human", human(bytes));
+    out.accept(field + "_human", formatSize(bytes));
   }
 
   /** Formats a size as Redis does, as in {@code 1.50M}. */
-  private static String human(long bytes) {
+  private static String formatSize(long bytes) {
     int unit = Math.min(UNITS.length() - 1, (63 - Long.numberOfLeadingZeros(bytes | 1)) / 10);
     return unit == 0
         ? bytes + "B"

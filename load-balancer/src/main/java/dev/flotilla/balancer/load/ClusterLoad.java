@@ -8,7 +8,7 @@ import dev.flotilla.client.routing.Layout;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.control.cluster.ClusterView;
-import dev.flotilla.control.load.LoadBoardCalls;
+import dev.flotilla.control.load.LoadAggregatorCalls;
 import dev.flotilla.control.load.LoadSources;
 import dev.flotilla.control.load.LoadTable;
 import dev.flotilla.control.load.RecentRefusals;
@@ -47,7 +47,7 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
   private static final long SECOND_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /** How long a stopping balancer waits for the aggregators to acknowledge its final report. */
-  private static final long LEAVING_MILLIS = 300;
+  private static final long FINAL_REPORT_TIMEOUT_MILLIS = 300;
 
   /**
    * The number of per-second totals to keep. The dashboard's history samples them every five
@@ -58,15 +58,15 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
   private static final int MAX_COMMAND_CHARS = 40;
   private static final int MAX_ERROR_CHARS = 300;
 
-  private record Second(long atNanos, LoadTable totals) {}
+  private record SecondTotals(long atNanos, LoadTable totals) {}
 
   final LoadCounter counter;
-  final SlowLog slow;
+  final SlowLog slowLog;
 
   private final KvService cluster;
   private final RouterEnvironment environment;
-  private final PeriodicTask posts;
-  private final BoardLinks boards;
+  private final PeriodicTask reportTask;
+  private final AggregatorClient aggregators;
   private final SlowLogSettings settings;
   private final RecentRefusals refusals;
 
@@ -84,7 +84,7 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
   private volatile double directPerSecond;
 
   // Guarded by this.
-  private final Deque<Second> recent = new ArrayDeque<>();
+  private final Deque<SecondTotals> recent = new ArrayDeque<>();
   private boolean closed;
 
   /**
@@ -98,16 +98,16 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
   public ClusterLoad(
       KvService cluster,
       @Nullable MetaStore meta,
-      LoadBoardCalls calls,
+      LoadAggregatorCalls calls,
       RouterEnvironment environment,
       InstantSource clock) {
     this.cluster = cluster;
     this.environment = environment;
-    this.posts = environment.task("load");
+    this.reportTask = environment.task("load");
     this.counter = new LoadCounter(environment.random(), now());
-    this.slow = new SlowLog(() -> name, clock);
-    this.boards = new BoardLinks(calls, environment.ticker()::nanoTime);
-    this.settings = new SlowLogSettings(slow, meta, () -> cluster.layout().level());
+    this.slowLog = new SlowLog(() -> name, clock);
+    this.aggregators = new AggregatorClient(calls, environment.ticker()::nanoTime);
+    this.settings = new SlowLogSettings(slowLog, meta, () -> cluster.layout().level());
     this.refusals = new RecentRefusals(environment.ticker()::nanoTime);
     this.incarnation = environment.random().nextLong();
   }
@@ -117,9 +117,9 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
   }
 
   @Override
-  public void ended(OperationRecord operation) {
-    counter.ended(operation);
-    slow.ended(operation);
+  public void onOperationEnd(OperationRecord operation) {
+    counter.onOperationEnd(operation);
+    slowLog.onOperationEnd(operation);
   }
 
   /** Records a Redis command that was refused because it exceeded a limit. */
@@ -128,7 +128,7 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
         LimitRefusal.newBuilder()
             .setLimit(limit)
             .setCommand(command.substring(0, Math.min(command.length(), MAX_COMMAND_CHARS)))
-            .setKey(LoadTable.cut(key))
+            .setKey(LoadTable.truncateName(key))
             .setError(error.substring(0, Math.min(error.length(), MAX_ERROR_CHARS)))
             .setBalancer(name)
             .build());
@@ -140,7 +140,7 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
    */
   public List<LimitRefusal> refusals(Permissions reader) {
     List<LimitRefusal> shared =
-        boards.latest().map(LoadPostReply::getRefusalsList).orElse(List.of());
+        aggregators.latest().map(LoadPostReply::getRefusalsList).orElse(List.of());
     return RecentRefusals.merge(List.of(shared, refusals.list())).stream()
         .map(refusal -> KeyNames.redact(reader, refusal))
         .toList();
@@ -151,8 +151,8 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
   }
 
   /** Whether another balancer has reported its load lately. */
-  public boolean knowsOthers() {
-    return boards
+  public boolean hasOtherBalancers() {
+    return aggregators
         .latest()
         .filter(reply -> reply.getReportingCount() + reply.getMissingCount() > 0)
         .isPresent();
@@ -167,7 +167,7 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
    * Updates, from the nodes' status, the request rate of clients that connect to the nodes
    * directly.
    */
-  public void learn(ClusterView view) {
+  public void updateDirectRate(ClusterView view) {
     directPerSecond =
         view.nodes().stream()
             .filter(ClusterView.Node::answers)
@@ -184,18 +184,18 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
   public void start(String ownName, String address) {
     name = ownName;
     id = ownName + " " + address;
-    awaitSecond();
+    scheduleReport();
   }
 
-  private void awaitSecond() {
+  private void scheduleReport() {
     environment
         .timer()
         .after(
             SECOND_NANOS,
             () -> {
               if (!isClosed()) {
-                posts.run(this::endSecond);
-                awaitSecond();
+                reportTask.run(this::collectAndReport);
+                scheduleReport();
               }
             });
   }
@@ -204,21 +204,21 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
     return closed;
   }
 
-  private void endSecond() {
-    slow.beginSecond();
+  private void collectAndReport() {
+    slowLog.resetRateLimit();
     LoadSummary latest =
         counter
             .collect(cluster.slots(), now())
             .toProto(LoadKind.LOAD_KIND_PROTOCOL, LoadKind.LOAD_KIND_GROUP);
     LoadTable totals = new LoadTable();
     totals.add(latest);
-    boards.latest().ifPresent(reply -> totals.add(reply.getOthers()));
+    aggregators.latest().ifPresent(reply -> totals.add(reply.getOthers()));
     LoadSummary window = counter.window().toProto();
     synchronized (this) {
       if (recent.size() == RECENT_SECONDS) {
         recent.removeFirst();
       }
-      recent.add(new Second(now(), totals));
+      recent.add(new SecondTotals(now(), totals));
       if (!closed) { // no report may follow the final one
         var _ = post(LoadPost.newBuilder().setLatest(latest).setWindow(window));
       }
@@ -227,14 +227,14 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
 
   private CompletableFuture<?> post(LoadPost.Builder post) {
     Layout layout = cluster.layout();
-    SlowLog.Content log = slow.content();
+    SlowLog.Content log = slowLog.content();
     post.setClusterId(layout.clusterId())
         .setBalancer(id)
         .setName(name)
         .setIncarnation(incarnation)
         .addAllRefusals(refusals.list())
         .setSettings(log.settings());
-    return boards.post(BoardLinks.addresses(layout), post.build(), log.entries());
+    return aggregators.post(AggregatorClient.addresses(layout), post.build(), log.entries());
   }
 
   /**
@@ -243,36 +243,36 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
    */
   public Supplier<RecentLoad> meter() {
     AtomicLong lastNanos = new AtomicLong(now());
-    return () -> since(lastNanos.getAndSet(now()));
+    return () -> averageSince(lastNanos.getAndSet(now()));
   }
 
-  private synchronized RecentLoad since(long nanos) {
+  private synchronized RecentLoad averageSince(long nanos) {
     long newer = recent.stream().filter(second -> second.atNanos - nanos > 0).count();
     long count = Math.max(1, newer);
     LoadTable mean = new LoadTable();
     recent.reversed().stream().limit(count).forEach(second -> mean.add(second.totals, 1.0 / count));
-    Optional<LoadPostReply> others = boards.latest();
+    Optional<LoadPostReply> others = aggregators.latest();
     return RecentLoad.of(
         mean,
         directPerSecond,
         others
             .map(reply -> sources(reply.getReportingList(), reply.getMissingList()))
-            .orElseGet(this::alone));
+            .orElseGet(this::localOnlySources));
   }
 
   private LoadSources sources(List<String> others, List<String> missing) {
     List<String> names = Stream.concat(Stream.of(name), others.stream().sorted()).toList();
-    List<String> silent = missing.stream().sorted().toList();
+    List<String> unresponsive = missing.stream().sorted().toList();
     return new LoadSources(
         names,
-        silent,
-        silent.isEmpty()
+        unresponsive,
+        unresponsive.isEmpty()
             ? ""
             : "The load of %s is missing, because no report comes from there."
-                .formatted(String.join(", ", silent)));
+                .formatted(String.join(", ", unresponsive)));
   }
 
-  private LoadSources alone() {
+  private LoadSources localOnlySources() {
     Layout layout = cluster.layout();
     String reason;
     if (layout.groups().stream().noneMatch(GroupView::isMeta)) {
@@ -287,14 +287,14 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
   }
 
   private CompletableFuture<Optional<LoadOfBalancers>> readOthers() {
-    return boards.read(
+    return aggregators.read(
         LoadQuery.newBuilder().setClusterId(cluster.layout().clusterId()).setBalancer(id).build());
   }
 
   private LoadSources sources(Optional<LoadOfBalancers> others) {
     return others
         .map(read -> sources(read.getReportingList(), read.getMissingList()))
-        .orElseGet(this::alone);
+        .orElseGet(this::localOnlySources);
   }
 
   /**
@@ -319,40 +319,42 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
    *
    * @param entries the entries, newest first
    */
-  public record Slow(SlowSettings settings, List<SlowEntry> entries, LoadSources sources) {}
+  public record MergedSlowLog(
+      SlowSettings settings, List<SlowEntry> entries, LoadSources sources) {}
 
   /** Fetches the merged slow log. The future completes normally within a few seconds. */
-  public CompletableFuture<Slow> slow() {
+  public CompletableFuture<MergedSlowLog> fetchSlowLog() {
     return readOthers()
         .thenApply(others -> {
-          SlowLog.Content own = slow.content();
+          SlowLog.Content own = slowLog.content();
           SlowEntries all = new SlowEntries();
-          all.follow(own.settings());
+          all.applySettings(own.settings());
           own.entries().forEach(all::add);
           others
               .filter(read -> read.getSlowGeneration() >= own.settings().getGeneration())
               .ifPresent(read -> read.getSlowList().forEach(all::add));
-          return new Slow(own.settings(), all.oldestFirst().reversed(), sources(others));
+          return new MergedSlowLog(own.settings(), all.oldestFirst().reversed(), sources(others));
         });
   }
 
   /**
    * Fetches the merged slow log as a report that is redacted according to the reader's permissions.
    */
-  public CompletableFuture<SlowReport> slow(Permissions reader, int entries) {
-    return slow().thenApply(all -> new SlowReports(new KeyNames(reader, cluster)).of(all, entries));
+  public CompletableFuture<SlowReport> fetchSlowLog(Permissions reader, int entries) {
+    return fetchSlowLog()
+        .thenApply(all -> new SlowReports(new KeyNames(reader, cluster)).build(all, entries));
   }
 
   @Override
   public void close() {
-    CompletableFuture<?> left;
+    CompletableFuture<?> finalReport;
     synchronized (this) {
       closed = true;
-      left =
+      finalReport =
           id.isEmpty() ? CompletableFuture.allOf() : post(LoadPost.newBuilder().setLeaving(true));
     }
-    posts.close();
+    reportTask.close();
     settings.close();
-    left.completeOnTimeout(null, LEAVING_MILLIS, TimeUnit.MILLISECONDS).join();
+    finalReport.completeOnTimeout(null, FINAL_REPORT_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS).join();
   }
 }

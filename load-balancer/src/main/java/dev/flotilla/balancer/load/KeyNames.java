@@ -35,7 +35,7 @@ public final class KeyNames {
    * with that prefix.
    */
   public static boolean mayRead(Permissions reader, ByteString name) {
-    return isCut(name) ? reader.mayRead(KeyInterval.ofPrefix(name)) : reader.mayRead(name);
+    return isTruncated(name) ? reader.mayRead(KeyInterval.ofPrefix(name)) : reader.mayRead(name);
   }
 
   /**
@@ -53,7 +53,7 @@ public final class KeyNames {
     return shown.build();
   }
 
-  private static boolean isCut(ByteString name) {
+  private static boolean isTruncated(ByteString name) {
     return name.size() > LoadTable.MAX_NAME_BYTES;
   }
 
@@ -64,7 +64,7 @@ public final class KeyNames {
    *     see {@link OperationRecord#keyspace}
    */
   ShownKey show(int keyspace, ByteString name) {
-    boolean hasSlot = keyspace == OperationRecord.SHARDED && !isCut(name);
+    boolean hasSlot = keyspace == OperationRecord.SHARDED && !isTruncated(name);
     Integer slot = hasSlot ? Slots.of(name) : null;
     String group =
         group(slot == null ? keyspace : slots.groupOf(slot)).map(GroupView::name).orElse(null);
@@ -74,7 +74,7 @@ public final class KeyNames {
     return new ShownKey(
         name.isValidUtf8() ? name.toStringUtf8() : null,
         Base64.getEncoder().encodeToString(name.toByteArray()),
-        isCut(name),
+        isTruncated(name),
         group,
         slot);
   }

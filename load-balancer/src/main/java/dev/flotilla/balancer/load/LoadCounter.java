@@ -29,12 +29,12 @@ final class LoadCounter implements OperationListener {
    * The number of stripes, which are shared if there are more threads. Virtual threads record few
    * operations, and all use stripe 0.
    */
-  private static final int TALLIES = 32;
+  private static final int STRIPES = 32;
 
   /** The number of top rows to keep per second, for each kind of row and each ranking measure. */
-  private static final int ROWS = 64;
+  private static final int TOP_ROWS = 64;
 
-  private static final List<LoadKind> UNBOUNDED =
+  private static final List<LoadKind> HIGH_CARDINALITY_KINDS =
       List.of(
           LoadKind.LOAD_KIND_KEY,
           LoadKind.LOAD_KIND_SLOT,
@@ -43,30 +43,30 @@ final class LoadCounter implements OperationListener {
 
   static final int WINDOW_SECONDS = 10;
 
-  private static final class Tally {
+  private static final class Stripe {
     final ProtocolCounts[] counts = newCounts();
     OperationSamples samples;
 
-    Tally(long seed) {
+    Stripe(long seed) {
       samples = new OperationSamples(seed);
     }
   }
 
-  private record Second(LoadTable sums, long nanos) {}
+  private record Interval(LoadTable sums, long nanos) {}
 
-  private final Tally[] tallies = new Tally[TALLIES];
+  private final Stripe[] stripes = new Stripe[STRIPES];
   private final AtomicInteger threads = new AtomicInteger();
 
   @SuppressWarnings("ThreadLocalUsage") // a process may run several balancers
-  private final ThreadLocal<Tally> own =
+  private final ThreadLocal<Stripe> threadStripe =
       ThreadLocal.withInitial(
-          () -> tallies[1 + Math.floorMod(threads.getAndIncrement(), TALLIES - 1)]);
+          () -> stripes[1 + Math.floorMod(threads.getAndIncrement(), STRIPES - 1)]);
 
   // Guarded by this.
   private final ProtocolCounts[] totals = newCounts();
   private final Map<Integer, Sums> groupTotals = new HashMap<>();
-  private final Deque<Second> seconds = new ArrayDeque<>();
-  private OperationSamples spare;
+  private final Deque<Interval> intervals = new ArrayDeque<>();
+  private OperationSamples spareSamples;
   private long collectedNanos;
 
   /**
@@ -76,8 +76,8 @@ final class LoadCounter implements OperationListener {
   private volatile Map<String, Double> latestByProtocol = Map.of();
 
   LoadCounter(RandomGenerator random, long nowNanos) {
-    Arrays.setAll(tallies, _ -> new Tally(random.nextLong()));
-    spare = new OperationSamples(random.nextLong());
+    Arrays.setAll(stripes, _ -> new Stripe(random.nextLong()));
+    spareSamples = new OperationSamples(random.nextLong());
     collectedNanos = nowNanos;
   }
 
@@ -88,14 +88,14 @@ final class LoadCounter implements OperationListener {
   }
 
   @Override
-  public void ended(OperationRecord operation) {
+  public void onOperationEnd(OperationRecord operation) {
     long received = operation.receivedBytes();
     long sent = operation.sentBytes();
     long nanos = Math.max(0, operation.nanos());
-    Tally tally = Thread.currentThread().isVirtual() ? tallies[0] : own.get();
-    synchronized (tally) {
-      tally.counts[operation.protocol().ordinal()].count(operation, received, sent, nanos);
-      tally.samples.offer(operation, received + sent, nanos);
+    Stripe stripe = Thread.currentThread().isVirtual() ? stripes[0] : threadStripe.get();
+    synchronized (stripe) {
+      stripe.counts[operation.protocol().ordinal()].count(operation, received, sent, nanos);
+      stripe.samples.offer(operation, received + sent, nanos);
     }
   }
 
@@ -105,19 +105,19 @@ final class LoadCounter implements OperationListener {
   synchronized LoadTable collect(SlotTable slots, long nowNanos) {
     ProtocolCounts[] counts = newCounts();
     LoadTable sums = new LoadTable();
-    for (Tally tally : Arrays.copyOf(tallies, Math.min(TALLIES, 1 + threads.get()))) {
+    for (Stripe stripe : Arrays.copyOf(stripes, Math.min(STRIPES, 1 + threads.get()))) {
       OperationSamples full;
-      synchronized (tally) {
+      synchronized (stripe) {
         for (int i = 0; i < counts.length; i++) {
-          counts[i].add(tally.counts[i]);
-          tally.counts[i].clear();
+          counts[i].add(stripe.counts[i]);
+          stripe.counts[i].clear();
         }
-        full = tally.samples;
-        spare.follow(full);
-        tally.samples = spare;
+        full = stripe.samples;
+        spareSamples.inheritRate(full);
+        stripe.samples = spareSamples;
       }
-      full.moveTo(sums, slots);
-      spare = full;
+      full.drainTo(sums, slots);
+      spareSamples = full;
     }
     for (CallerProtocol protocol : PROTOCOLS) {
       counts[protocol.ordinal()].addTo(sums, protocol);
@@ -126,13 +126,13 @@ final class LoadCounter implements OperationListener {
     sums.rows(LoadKind.LOAD_KIND_GROUP)
         .forEach((group, row) ->
             groupTotals.computeIfAbsent(group.scope(), _ -> new Sums()).add(row, 1));
-    UNBOUNDED.forEach(kind -> sums.keepBusiest(kind, ROWS));
-    if (seconds.size() == WINDOW_SECONDS) {
-      seconds.removeFirst();
+    HIGH_CARDINALITY_KINDS.forEach(kind -> sums.keepBusiest(kind, TOP_ROWS));
+    if (intervals.size() == WINDOW_SECONDS) {
+      intervals.removeFirst();
     }
-    seconds.add(new Second(sums, Math.max(1, nowNanos - collectedNanos)));
+    intervals.add(new Interval(sums, Math.max(1, nowNanos - collectedNanos)));
     collectedNanos = nowNanos;
-    LoadTable latest = rates(List.of(seconds.getLast()));
+    LoadTable latest = rates(List.of(intervals.getLast()));
     latestByProtocol =
         latest.rows(LoadKind.LOAD_KIND_PROTOCOL).entrySet().stream()
             .collect(Collectors.toMap(row -> row.getKey().text(), row -> row.getValue().calls));
@@ -146,15 +146,15 @@ final class LoadCounter implements OperationListener {
 
   /** The rates of the last ten seconds. */
   synchronized LoadTable window() {
-    LoadTable window = rates(seconds);
-    UNBOUNDED.forEach(kind -> window.keepBusiest(kind, TopReport.MAX_ROWS));
+    LoadTable window = rates(intervals);
+    HIGH_CARDINALITY_KINDS.forEach(kind -> window.keepBusiest(kind, TopReport.MAX_ROWS));
     return window;
   }
 
-  private static LoadTable rates(Collection<Second> span) {
-    double factor = 1e9 / span.stream().mapToLong(Second::nanos).sum();
+  private static LoadTable rates(Collection<Interval> span) {
+    double factor = 1e9 / span.stream().mapToLong(Interval::nanos).sum();
     LoadTable rates = new LoadTable();
-    span.forEach(second -> rates.add(second.sums, factor));
+    span.forEach(interval -> rates.add(interval.sums, factor));
     return rates;
   }
 

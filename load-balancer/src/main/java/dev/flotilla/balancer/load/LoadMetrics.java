@@ -1,8 +1,8 @@
 package dev.flotilla.balancer.load;
 
 import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.client.routing.LatencyPhase;
 import dev.flotilla.client.routing.Layout;
-import dev.flotilla.client.routing.TimePart;
 import dev.flotilla.control.load.LoadTable.Sums;
 import dev.flotilla.proto.health.v1.HotSlotReport;
 import io.prometheus.metrics.core.metrics.CounterWithCallback;
@@ -52,8 +52,8 @@ public final class LoadMetrics {
             "slow_operations", "Operations beyond the slow log's limit, by their largest part.")
         .labelNames("cause")
         .callback(row ->
-            Stream.of(TimePart.values())
-                .forEach(cause -> row.call(load.slow.total(cause), cause.text())))
+            Stream.of(LatencyPhase.values())
+                .forEach(cause -> row.call(load.slowLog.total(cause), cause.text())))
         .register(registry);
   }
 
@@ -123,20 +123,20 @@ public final class LoadMetrics {
           }
         })
         .register(registry);
-    hotSlot(
+    registerHotSlotGauge(
         "hot_slot",
         "The number of a group's hot slot; -1 without one.",
         HotSlotReport::getSlot,
         -1);
-    hotSlot(
+    registerHotSlotGauge(
         "hot_slot_ratio",
         "Share of a group's operations that go to its hot slot; 0 without one.",
         HotSlotReport::getShare,
         0);
   }
 
-  private void hotSlot(
-      String name, String help, ToDoubleFunction<HotSlotReport> value, double none) {
+  private void registerHotSlotGauge(
+      String name, String help, ToDoubleFunction<HotSlotReport> value, double defaultValue) {
     GaugeWithCallback.builder()
         .name(PREFIX + name)
         .help(help)
@@ -145,7 +145,9 @@ public final class LoadMetrics {
           Map<Integer, Double> values =
               counter.window().hotSlots().stream()
                   .collect(Collectors.toMap(HotSlotReport::getGroup, value::applyAsDouble));
-          groups().forEach(group -> row.call(values.getOrDefault(group.id(), none), group.name()));
+          groups()
+              .forEach(
+                  group -> row.call(values.getOrDefault(group.id(), defaultValue), group.name()));
         })
         .register(registry);
   }

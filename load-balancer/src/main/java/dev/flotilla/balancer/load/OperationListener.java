@@ -7,5 +7,5 @@ public interface OperationListener {
    * Receives a finished operation. This method is called on the hot path from many threads, and
    * must not block, throw or retain the record.
    */
-  void ended(OperationRecord operation);
+  void onOperationEnd(OperationRecord operation);
 }

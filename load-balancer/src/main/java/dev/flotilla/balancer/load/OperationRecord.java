@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A finished client operation, as reported to the load statistics, the slow log and tracing. The
  * record is a zero-copy view of the protocol's own request object, and is valid only during {@link
- * OperationListener#ended}. It exposes keys but never values.
+ * OperationListener#onOperationEnd}. It exposes keys but never values.
  */
 public interface OperationRecord {
   /** The {@link #keyspace} value for keys that are distributed over the groups by hash slot. */
@@ -50,7 +50,7 @@ public interface OperationRecord {
    * Returns the number of arguments of a Redis command, including its name, or 0 for other
    * protocols.
    */
-  default int arguments() {
+  default int argumentCount() {
     return 0;
   }
 
@@ -84,7 +84,7 @@ public interface OperationRecord {
    * Returns whether the keys were already counted for earlier operations, as an EXEC's keys are for
    * its queued commands.
    */
-  default boolean repeatsKeys() {
+  default boolean keysAlreadyCounted() {
     return false;
   }
 

@@ -8,20 +8,20 @@ import java.util.Arrays;
  */
 public final class OperationRecorder {
   /** Whether operations are recorded. Recording is disabled only to measure its overhead. */
-  public static final boolean ON = !"off".equals(System.getProperty("flotilla.recording"));
+  public static final boolean ENABLED = !"off".equals(System.getProperty("flotilla.recording"));
 
   private volatile OperationListener[] listeners = {};
 
   public synchronized void addListener(OperationListener listener) {
-    OperationListener[] more = Arrays.copyOf(listeners, listeners.length + 1);
-    more[more.length - 1] = listener;
-    listeners = more;
+    OperationListener[] extended = Arrays.copyOf(listeners, listeners.length + 1);
+    extended[extended.length - 1] = listener;
+    listeners = extended;
   }
 
   public void record(OperationRecord operation) {
-    if (ON) {
+    if (ENABLED) {
       for (OperationListener listener : listeners) {
-        listener.ended(operation);
+        listener.onOperationEnd(operation);
       }
     }
   }

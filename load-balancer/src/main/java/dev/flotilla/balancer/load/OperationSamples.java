@@ -43,7 +43,7 @@ final class OperationSamples {
     ByteString prefix = ByteString.EMPTY;
     ByteString key = ByteString.EMPTY;
     int keyspace;
-    boolean repeatsKey;
+    boolean keyAlreadyCounted;
     String caller = "";
     boolean loggedIn;
     @Nullable String script;
@@ -51,13 +51,13 @@ final class OperationSamples {
     boolean writes;
 
     /** The number of keys among which the operation's bytes and time are divided. */
-    int keys;
+    int keyCount;
 
     long bytes;
     long nanos;
     long importance;
 
-    void forgetNames() {
+    void clearReferences() {
       prefix = ByteString.EMPTY;
       key = ByteString.EMPTY;
       caller = "";
@@ -101,7 +101,7 @@ final class OperationSamples {
         script = script == null ? operation.script() : script;
         Sample sample = keep(operation, index);
         sample.script = script;
-        sample.keys = keys;
+        sample.keyCount = keys;
         sample.bytes = bytes;
         sample.nanos = nanos;
         sample.importance = importance;
@@ -120,9 +120,9 @@ final class OperationSamples {
     ByteString key = operation.keyCount() == 0 ? ByteString.EMPTY : operation.key(index);
     String user = operation.user();
     sample.prefix = operation.keyCount() == 0 ? ByteString.EMPTY : operation.keyPrefix();
-    sample.key = key.size() > MAX_KEY_BYTES ? LoadTable.cut(key) : key;
+    sample.key = key.size() > MAX_KEY_BYTES ? LoadTable.truncateName(key) : key;
     sample.keyspace = operation.keyspace();
-    sample.repeatsKey = operation.repeatsKeys();
+    sample.keyAlreadyCounted = operation.keysAlreadyCounted();
     sample.caller = user == null ? operation.address() : user;
     sample.loggedIn = user != null;
     sample.outcome = operation.outcome();
@@ -140,7 +140,7 @@ final class OperationSamples {
         Collections.swap(samples, i, kept++);
       } else {
         heldBytes -= sample.key.size();
-        sample.forgetNames();
+        sample.clearReferences();
       }
     }
     size = kept;
@@ -148,7 +148,7 @@ final class OperationSamples {
   }
 
   /** Sets the initial sampling rate for the previous second's load, which avoids most halvings. */
-  void follow(OperationSamples before) {
+  void inheritRate(OperationSamples before) {
     stride = Math.max(1, Long.highestOneBit(2 * before.stride * before.size / CAPACITY));
   }
 
@@ -156,7 +156,7 @@ final class OperationSamples {
    * Adds the estimated totals per key, slot, group, script and user to the table, and clears this
    * sample.
    */
-  void moveTo(LoadTable table, SlotTable slots) {
+  void drainTo(LoadTable table, SlotTable slots) {
     Map<Subject, KeySums> keys = HashMap.newHashMap(size);
     Map<String, Sums> users = new HashMap<>();
     Map<String, Sums> addresses = new HashMap<>();
@@ -165,7 +165,7 @@ final class OperationSamples {
     float[] slotCalls = new float[size == 0 ? 0 : Slots.COUNT];
     for (Sample sample : samples.subList(0, size)) {
       double weight = Math.max(1, (double) stride / sample.importance);
-      double share = weight / sample.keys;
+      double share = weight / sample.keyCount;
       Map<String, Sums> callers = sample.loggedIn ? users : addresses;
       add(callers.computeIfAbsent(sample.caller, _ -> new Sums()), sample, share, share);
       if (sample.script != null) {
@@ -173,10 +173,10 @@ final class OperationSamples {
       }
       ByteString name = sample.prefix.concat(sample.key);
       if (!name.isEmpty()) {
-        double calls = sample.repeatsKey ? 0 : weight;
+        double calls = sample.keyAlreadyCounted ? 0 : weight;
         KeySums key = keys.computeIfAbsent(new Subject(sample.keyspace, name), KeySums::new);
         add(key.sums, sample, calls, share);
-        key.isCertain = key.isSeen || weight == 1;
+        key.isSignificant = key.isSeen || weight == 1;
         key.isSeen = true;
         if (sample.keyspace == OperationRecord.SHARDED) {
           slotCalls[key.slot] += (float) calls;
@@ -184,7 +184,7 @@ final class OperationSamples {
         int group = key.slot < 0 ? sample.keyspace : slots.groupOf(key.slot);
         add(groups.computeIfAbsent(group, _ -> new Sums()), sample, calls, share);
       }
-      sample.forgetNames();
+      sample.clearReferences();
     }
     size = 0;
     heldBytes = 0;
@@ -192,7 +192,7 @@ final class OperationSamples {
     addNamed(table, LoadKind.LOAD_KIND_USER, 1, addresses);
     addNamed(table, LoadKind.LOAD_KIND_SCRIPT, 0, scripts);
     keys.forEach((subject, key) -> {
-      if (key.isCertain) {
+      if (key.isSignificant) {
         table.row(LoadKind.LOAD_KIND_KEY, subject).add(key.sums, 1);
       }
     });
@@ -214,7 +214,7 @@ final class OperationSamples {
      * Whether the key was sampled more than once or with certainty. Otherwise it may have been used
      * only once, and its weight would make it appear hot.
      */
-    boolean isCertain;
+    boolean isSignificant;
 
     KeySums(Subject key) {
       slot = key.scope() == OperationRecord.SHARDED ? Slots.of(key.name()) : -1;

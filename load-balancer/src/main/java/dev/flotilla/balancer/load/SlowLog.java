@@ -1,6 +1,6 @@
 package dev.flotilla.balancer.load;
 
-import dev.flotilla.client.routing.TimePart;
+import dev.flotilla.client.routing.LatencyPhase;
 import dev.flotilla.control.load.LoadTable;
 import dev.flotilla.control.load.SlowEntries;
 import dev.flotilla.proto.load.v1.SlowEntry;
@@ -18,7 +18,8 @@ import java.util.stream.Stream;
 
 /**
  * One balancer's log of slow operations, which stores key names but never values. The cause of an
- * entry is the phase ({@link TimePart}) in which the operation spent the most time. Thread-safe.
+ * entry is the phase ({@link LatencyPhase}) in which the operation spent the most time.
+ * Thread-safe.
  */
 final class SlowLog implements OperationListener {
   static final SlowSettings DEFAULTS =
@@ -32,16 +33,16 @@ final class SlowLog implements OperationListener {
 
   private static final int MAX_KEYS = 4;
   private static final int MAX_TEXT_CHARS = 128;
-  private static final int CAUSES = TimePart.values().length;
+  private static final int CAUSES = LatencyPhase.values().length;
 
   private final Supplier<String> balancer;
   private final InstantSource clock;
   private final LongAdder[] totals =
       Stream.generate(LongAdder::new).limit(CAUSES).toArray(LongAdder[]::new);
   private final AtomicIntegerArray keptThisSecond = new AtomicIntegerArray(CAUSES);
-  private final SlowPipelines pipelines = new SlowPipelines();
+  private final SlowLogDeduplicator deduplicator = new SlowLogDeduplicator();
 
-  private volatile long limitNanos;
+  private volatile long thresholdNanos;
 
   // Guarded by this.
   private final SlowEntries entries = new SlowEntries();
@@ -56,14 +57,14 @@ final class SlowLog implements OperationListener {
   SlowLog(Supplier<String> balancer, InstantSource clock) {
     this.balancer = balancer;
     this.clock = clock;
-    follow(DEFAULTS);
+    applySettings(DEFAULTS);
   }
 
-  synchronized void follow(SlowSettings next) {
+  synchronized void applySettings(SlowSettings next) {
     settings = next;
-    entries.follow(next);
+    entries.applySettings(next);
     long micros = next.getSlowerThanMicros();
-    limitNanos = micros < 0 ? Long.MAX_VALUE : TimeUnit.MICROSECONDS.toNanos(micros);
+    thresholdNanos = micros < 0 ? Long.MAX_VALUE : TimeUnit.MICROSECONDS.toNanos(micros);
   }
 
   synchronized SlowSettings settings() {
@@ -78,25 +79,25 @@ final class SlowLog implements OperationListener {
    * Returns the number of slow operations with this cause since startup, including those that were
    * not logged.
    */
-  long total(TimePart cause) {
+  long total(LatencyPhase cause) {
     return totals[cause.ordinal()].sum();
   }
 
-  void beginSecond() {
+  void resetRateLimit() {
     for (int cause = 0; cause < CAUSES; cause++) {
       keptThisSecond.set(cause, 0);
     }
   }
 
   @Override
-  public void ended(OperationRecord operation) {
-    if (operation.nanos() >= limitNanos) {
+  public void onOperationEnd(OperationRecord operation) {
+    if (operation.nanos() >= thresholdNanos) {
       TimeSpent spent = operation.timeSpent();
       int cause = spent.largest().ordinal();
       totals[cause].increment();
       // A threshold of 0 requests every command, so pipelined commands are not deduplicated.
       if (keptThisSecond.get(cause) < MAX_PER_CAUSE_AND_SECOND
-          && (limitNanos == 0 || !pipelines.repeats(operation, spent.largest()))) {
+          && (thresholdNanos == 0 || !deduplicator.isDuplicate(operation, spent.largest()))) {
         keptThisSecond.incrementAndGet(cause);
         add(entryOf(operation, spent));
       }
@@ -116,27 +117,27 @@ final class SlowLog implements OperationListener {
             .setProtocol(operation.protocol().text())
             .setCommand(operation.command().replace('|', ' '))
             .setScript(Objects.requireNonNullElse(operation.script(), ""))
-            .setArguments(operation.arguments())
+            .setArguments(operation.argumentCount())
             .setKeyspace(operation.keyspace())
             .setKeyCount(operation.keyCount())
             .setConnection(operation.connection())
-            .setConnectionName(shortened(operation.connectionName()))
+            .setConnectionName(truncate(operation.connectionName()))
             .setOutcome(operation.outcome().text())
             .setError(operation.error())
             .setRestarts(spent.restarts())
             .setGroup(spent.group());
     String user = operation.user();
     if (user != null) {
-      entry.setUser(shortened(user));
+      entry.setUser(truncate(user));
     }
     for (int i = 0; i < Math.min(operation.keyCount(), MAX_KEYS); i++) {
-      entry.addKeys(LoadTable.cut(operation.keyPrefix().concat(operation.key(i))));
+      entry.addKeys(LoadTable.truncateName(operation.keyPrefix().concat(operation.key(i))));
     }
     spent.nanos().forEach((part, nanos) -> entry.putPartMicros(part.text(), nanos / 1_000));
     return entry;
   }
 
-  private static String shortened(String text) {
+  private static String truncate(String text) {
     return text.length() > MAX_TEXT_CHARS ? text.substring(0, MAX_TEXT_CHARS) + "..." : text;
   }
 }

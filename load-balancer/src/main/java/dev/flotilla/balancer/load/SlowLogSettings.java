@@ -27,7 +27,7 @@ public final class SlowLogSettings implements AutoCloseable {
 
   private final SlowLog log;
   private final @Nullable MetaStore meta;
-  private final IntSupplier level;
+  private final IntSupplier featureLevel;
   private final @Nullable MetaFollower follower;
 
   /** The revision of the settings that were last applied to the log. Guarded by this. */
@@ -38,13 +38,14 @@ public final class SlowLogSettings implements AutoCloseable {
    *
    * @param meta the metadata group's store, or null if the cluster has no such group, in which case
    *     each balancer has its own settings
-   * @param level supplies the feature level, the cluster-wide version that enables new formats
+   * @param featureLevel supplies the feature level, the cluster-wide version that enables new
+   *     formats
    */
-  SlowLogSettings(SlowLog log, @Nullable MetaStore meta, IntSupplier level) {
+  SlowLogSettings(SlowLog log, @Nullable MetaStore meta, IntSupplier featureLevel) {
     this.log = log;
     this.meta = meta;
-    this.level = level;
-    this.follower = meta == null ? null : meta.follow(KEY, this::adopt);
+    this.featureLevel = featureLevel;
+    this.follower = meta == null ? null : meta.follow(KEY, this::applyIfNewer);
   }
 
   public SlowSettings current() {
@@ -57,17 +58,17 @@ public final class SlowLogSettings implements AutoCloseable {
         .formatted(settings.getSlowerThanMicros(), settings.getMaxEntries());
   }
 
-  private void adopt(MetaCopy copy) {
+  private void applyIfNewer(MetaCopy copy) {
     MetaCopy.Entry entry = copy.entries().get(KEY);
     if (entry != null) {
-      adopt(parse(entry), entry.revision());
+      applyIfNewer(parse(entry), entry.revision());
     }
   }
 
-  private synchronized void adopt(SlowSettings settings, long at) {
-    if (at > revision) {
-      revision = at;
-      log.follow(settings);
+  private synchronized void applyIfNewer(SlowSettings settings, long newRevision) {
+    if (newRevision > revision) {
+      revision = newRevision;
+      log.applySettings(settings);
     }
   }
 
@@ -93,9 +94,9 @@ public final class SlowLogSettings implements AutoCloseable {
    */
   public CompletableFuture<SlowSettings> change(Consumer<SlowSettings.Builder> change) {
     if (meta == null) {
-      return CompletableFuture.completedFuture(changeOwn(change));
+      return CompletableFuture.completedFuture(changeLocally(change));
     }
-    if (level.getAsInt() < Levels.V0_5) {
+    if (featureLevel.getAsInt() < Levels.V0_5) {
       return CompletableFuture.failedFuture(
           RefusedChange.conflict(
               "changing the slow log needs level %d; once all processes run release %s, run `flotilla upgrade finalize`"
@@ -104,10 +105,10 @@ public final class SlowLogSettings implements AutoCloseable {
     return store(meta, change, MAX_ATTEMPTS);
   }
 
-  private synchronized SlowSettings changeOwn(Consumer<SlowSettings.Builder> change) {
+  private synchronized SlowSettings changeLocally(Consumer<SlowSettings.Builder> change) {
     SlowSettings.Builder next = current().toBuilder();
     change.accept(next);
-    adopt(next.build(), revision + 1);
+    applyIfNewer(next.build(), revision + 1);
     return current();
   }
 
@@ -120,12 +121,15 @@ public final class SlowLogSettings implements AutoCloseable {
               before.map(SlowLogSettings::parse).orElse(SlowLog.DEFAULTS).toBuilder();
           change.accept(changed);
           SlowSettings next = changed.build();
-          long seen = before.map(MetaCopy.Entry::revision).orElse(0L);
+          long expectedRevision = before.map(MetaCopy.Entry::revision).orElse(0L);
           return store
-              .commit(new MetaTransaction().ifRevision(KEY, seen).put(KEY, next.toByteString()))
+              .commit(
+                  new MetaTransaction()
+                      .ifRevision(KEY, expectedRevision)
+                      .put(KEY, next.toByteString()))
               .thenCompose(written -> {
                 if (written.isPresent()) {
-                  adopt(next, written.getAsLong());
+                  applyIfNewer(next, written.getAsLong());
                   return CompletableFuture.completedFuture(next);
                 }
                 return attemptsLeft > 1

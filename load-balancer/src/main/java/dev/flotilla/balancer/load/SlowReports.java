@@ -1,7 +1,7 @@
 package dev.flotilla.balancer.load;
 
 import dev.flotilla.client.routing.GroupView;
-import dev.flotilla.client.routing.TimePart;
+import dev.flotilla.client.routing.LatencyPhase;
 import dev.flotilla.control.load.SlowReport;
 import dev.flotilla.proto.load.v1.SlowEntry;
 import java.util.Collections;
@@ -16,21 +16,21 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Builds the slow log report for one user, with key names redacted by that user's permissions. The
- * cause of an entry is the phase ({@link TimePart}) in which the operation spent the most time.
+ * cause of an entry is the phase ({@link LatencyPhase}) in which the operation spent the most time.
  */
 record SlowReports(KeyNames names) {
 
-  SlowReport of(ClusterLoad.Slow slow, int limit) {
-    Map<TimePart, LongSummaryStatistics> byCause = new EnumMap<>(TimePart.class);
-    for (SlowEntry entry : slow.entries()) {
+  SlowReport build(ClusterLoad.MergedSlowLog slowLog, int limit) {
+    Map<LatencyPhase, LongSummaryStatistics> byCause = new EnumMap<>(LatencyPhase.class);
+    for (SlowEntry entry : slowLog.entries()) {
       byCause
           .computeIfAbsent(causeOf(entry), _ -> new LongSummaryStatistics())
           .accept(entry.getMicros());
     }
     return new SlowReport(
-        slow.settings().getSlowerThanMicros(),
-        slow.settings().getMaxEntries(),
-        slow.entries().size(),
+        slowLog.settings().getSlowerThanMicros(),
+        slowLog.settings().getMaxEntries(),
+        slowLog.entries().size(),
         byCause.entrySet().stream()
             .map(cause ->
                 new SlowReport.Cause(
@@ -39,22 +39,22 @@ record SlowReports(KeyNames names) {
                     cause.getValue().getSum()))
             .sorted(Comparator.comparingLong(SlowReport.Cause::micros).reversed())
             .toList(),
-        slow.entries().stream().limit(limit).map(this::show).toList(),
-        slow.sources());
+        slowLog.entries().stream().limit(limit).map(this::toReportEntry).toList(),
+        slowLog.sources());
   }
 
-  private static long microsOf(SlowEntry entry, TimePart part) {
+  private static long microsOf(SlowEntry entry, LatencyPhase part) {
     return entry.getPartMicrosOrDefault(part.text(), 0);
   }
 
-  private static TimePart causeOf(SlowEntry entry) {
+  private static LatencyPhase causeOf(SlowEntry entry) {
     return Collections.max(
-        List.of(TimePart.values()), Comparator.comparingLong(part -> microsOf(entry, part)));
+        List.of(LatencyPhase.values()), Comparator.comparingLong(part -> microsOf(entry, part)));
   }
 
-  private SlowReport.Entry show(SlowEntry entry) {
+  private SlowReport.Entry toReportEntry(SlowEntry entry) {
     Map<String, Long> parts = new LinkedHashMap<>();
-    for (TimePart part : TimePart.values()) {
+    for (LatencyPhase part : LatencyPhase.values()) {
       if (microsOf(entry, part) > 0) {
         parts.put(part.text(), microsOf(entry, part));
       }
@@ -65,27 +65,27 @@ record SlowReports(KeyNames names) {
         entry.getMicros(),
         entry.getProtocol(),
         entry.getCommand(),
-        unlessEmpty(entry.getScript()),
+        emptyToNull(entry.getScript()),
         entry.getKeysList().stream().map(key -> names.show(entry.getKeyspace(), key)).toList(),
         entry.getKeyCount(),
         entry.hasUser() ? entry.getUser() : null,
         entry.getConnection(),
-        unlessEmpty(entry.getConnectionName()),
+        emptyToNull(entry.getConnectionName()),
         entry.getBalancer(),
         entry.getOutcome(),
-        unlessEmpty(entry.getError()),
+        emptyToNull(entry.getError()),
         parts,
         causeOf(entry).text(),
         entry.getRestarts(),
         explain(entry));
   }
 
-  private static @Nullable String unlessEmpty(String text) {
+  private static @Nullable String emptyToNull(String text) {
     return text.isEmpty() ? null : text;
   }
 
   private String explain(SlowEntry entry) {
-    TimePart cause = causeOf(entry);
+    LatencyPhase cause = causeOf(entry);
     String group = names.group(entry.getGroup()).map(GroupView::name).orElse("its group");
     String activity =
         switch (cause) {

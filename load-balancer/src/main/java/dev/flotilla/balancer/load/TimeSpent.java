@@ -1,38 +1,38 @@
 package dev.flotilla.balancer.load;
 
-import dev.flotilla.client.routing.PartTimer;
-import dev.flotilla.client.routing.TimePart;
+import dev.flotilla.client.routing.LatencyPhase;
+import dev.flotilla.client.routing.PhaseTimer;
 import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.Map;
 
 /**
- * The latency breakdown of an operation by phase ({@link TimePart}).
+ * The latency breakdown of an operation by phase ({@link LatencyPhase}).
  *
  * @param nanos the duration of each phase that took any time, in enum order
  * @param restarts the number of times that the operation was restarted
  * @param group the id of the group that the operation last waited for, or 0 if there is none
  */
-public record TimeSpent(Map<TimePart, Long> nanos, int restarts, int group) {
-  private static final TimePart[] PARTS = TimePart.values();
+public record TimeSpent(Map<LatencyPhase, Long> nanos, int restarts, int group) {
+  private static final LatencyPhase[] PARTS = LatencyPhase.values();
 
-  public static TimeSpent allIn(TimePart part, long nanos) {
+  public static TimeSpent ofSinglePhase(LatencyPhase part, long nanos) {
     return new TimeSpent(Map.of(part, nanos), 0, 0);
   }
 
   /**
-   * Creates a breakdown whose phases add up to {@code wholeNanos}. Time before the timer started
+   * Creates a breakdown whose phases add up to {@code totalNanos}. Time before the timer started
    * counts as queueing. If the operation was shorter than its batch's shared timer, all phases are
    * scaled down proportionally.
    */
-  public static TimeSpent of(PartTimer timer, long wholeNanos, long endNanos) {
+  public static TimeSpent of(PhaseTimer timer, long totalNanos, long endNanos) {
     long[] measured = timer.nanosUntil(endNanos);
     long sum = Arrays.stream(measured).sum();
-    measured[TimePart.QUEUED.ordinal()] += Math.max(0, wholeNanos - sum);
-    double share = sum > wholeNanos ? (double) wholeNanos / sum : 1;
-    Map<TimePart, Long> parts = new EnumMap<>(TimePart.class);
-    for (TimePart part : PARTS) {
-      long spent = Math.round(measured[part.ordinal()] * share);
+    measured[LatencyPhase.QUEUED.ordinal()] += Math.max(0, totalNanos - sum);
+    double scale = sum > totalNanos ? (double) totalNanos / sum : 1;
+    Map<LatencyPhase, Long> parts = new EnumMap<>(LatencyPhase.class);
+    for (LatencyPhase part : PARTS) {
+      long spent = Math.round(measured[part.ordinal()] * scale);
       if (spent > 0) {
         parts.put(part, spent);
       }
@@ -40,10 +40,10 @@ public record TimeSpent(Map<TimePart, Long> nanos, int restarts, int group) {
     return new TimeSpent(parts, timer.restarts(), timer.group());
   }
 
-  public TimePart largest() {
+  public LatencyPhase largest() {
     return nanos.entrySet().stream()
         .max(Map.Entry.comparingByValue())
         .map(Map.Entry::getKey)
-        .orElse(TimePart.QUEUED);
+        .orElse(LatencyPhase.QUEUED);
   }
 }

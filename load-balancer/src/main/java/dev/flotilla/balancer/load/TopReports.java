@@ -52,13 +52,13 @@ final class TopReports {
             .toList(),
         Rates.of(total),
         Math.round(directPerSecond * 100) / 100.0,
-        named(LoadKind.LOAD_KIND_PROTOCOL, Measure.CALLS, CallerProtocol.values().length),
+        namedRows(LoadKind.LOAD_KIND_PROTOCOL, Measure.CALLS, CallerProtocol.values().length),
         keys(Measure.CALLS),
         keys(Measure.BYTES),
         keys(Measure.TIME),
-        named(LoadKind.LOAD_KIND_COMMAND, Measure.CALLS, rows),
-        named(LoadKind.LOAD_KIND_SCRIPT, Measure.TIME, rows),
-        named(LoadKind.LOAD_KIND_USER, Measure.CALLS, rows),
+        namedRows(LoadKind.LOAD_KIND_COMMAND, Measure.CALLS, rows),
+        namedRows(LoadKind.LOAD_KIND_SCRIPT, Measure.TIME, rows),
+        namedRows(LoadKind.LOAD_KIND_USER, Measure.CALLS, rows),
         sources);
   }
 
@@ -70,7 +70,7 @@ final class TopReports {
         .toList();
   }
 
-  private List<TopReport.Named> named(LoadKind kind, Measure measure, int limit) {
+  private List<TopReport.Named> namedRows(LoadKind kind, Measure measure, int limit) {
     return table.busiest(kind, measure, limit).stream()
         .map(row ->
             new TopReport.Named(
@@ -80,9 +80,9 @@ final class TopReports {
   }
 
   private Stream<Map.Entry<Subject, Sums>> ranked(
-      LoadKind kind, Measure measure, Predicate<Sums> standsOut) {
+      LoadKind kind, Measure measure, Predicate<Sums> isAnomalous) {
     return table.busiest(kind, measure, TopReport.MAX_ROWS).stream()
-        .filter(row -> row.getValue().calls > 0 && standsOut.test(row.getValue()));
+        .filter(row -> row.getValue().calls > 0 && isAnomalous.test(row.getValue()));
   }
 
   private Stream<String> failingGroups() {

@@ -8,7 +8,7 @@ import dev.flotilla.balancer.access.AccessRules;
 import dev.flotilla.balancer.access.Permissions;
 import dev.flotilla.balancer.access.Principal;
 import dev.flotilla.balancer.access.Tokens;
-import dev.flotilla.balancer.gate.Gate;
+import dev.flotilla.balancer.admission.AdmissionControl;
 import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.JsonBody;
 import dev.flotilla.balancer.http.WebRequest;
@@ -43,13 +43,13 @@ public final class AccessController {
       Set.of("user", "role", "key", "read", "write", "level", "operations-per-second");
 
   private final KvService service;
-  private final Gate gate;
+  private final AdmissionControl admission;
   private final AccessControl access;
 
-  AccessController(KvService service, Gate gate) {
+  AccessController(KvService service, AdmissionControl admission) {
     this.service = service;
-    this.gate = gate;
-    this.access = gate.access();
+    this.admission = admission;
+    this.access = admission.access();
   }
 
   // ---- changes ----
@@ -57,13 +57,14 @@ public final class AccessController {
   @PostMapping("/api/access")
   CompletableFuture<ObjectNode> change(WebRequest request) {
     Changes.requireJson(request);
-    Changes.requireAudit(gate);
+    Changes.requireAudit(admission);
     Map<String, String> fields = JsonBody.strings(request.body(), Set.of("action"), FIELDS);
     String action = fields.getOrDefault("action", "");
     String user = fields.getOrDefault("user", "");
     String role = fields.getOrDefault("role", "");
     if (action.equals("test")) {
-      return CompletableFuture.completedFuture(test(user, fields.getOrDefault("key", "")));
+      return CompletableFuture.completedFuture(
+          testPermissions(user, fields.getOrDefault("key", "")));
     }
     String token = access.createToken();
     ByteString hash = Tokens.hash(token);
@@ -75,25 +76,25 @@ public final class AccessController {
                     .setName(user)
                     .addTokenHashes(hash)
                     .setOperationsPerSecond(
-                        rate(fields.getOrDefault("operations-per-second", "0")));
+                        parseRate(fields.getOrDefault("operations-per-second", "0")));
             if (!role.isEmpty()) {
               added.addRoles(role);
             }
             yield AccessChanges.addUser(added.build());
           }
           case "add-token" -> AccessChanges.addToken(user, hash);
-          case "end-old-tokens" -> AccessChanges.endOldTokens(user);
+          case "end-old-tokens" -> AccessChanges.revokeOldTokens(user);
           case "remove-user" -> AccessChanges.removeUser(user);
           case "grant-role" -> AccessChanges.grantRole(user, role);
           case "revoke-role" -> AccessChanges.revokeRole(user, role);
           case "grant" -> AccessChanges.extendRole(role(role, fields));
           case "deny-mass-deletion" -> {
-            requireDenialLevel();
+            requireMassDeletionBanSupport();
             yield AccessChanges.denyMassDeletion(role, true);
           }
           case "allow-mass-deletion" -> AccessChanges.denyMassDeletion(role, false);
           case "remove-role" -> AccessChanges.removeRole(role);
-          case "enable" -> AccessChanges.enableWith(hash);
+          case "enable" -> AccessChanges.enableWithRootToken(hash);
           case "disable" -> AccessChanges.disable();
           default ->
               throw HttpProblem.badRequest(
@@ -117,7 +118,7 @@ public final class AccessController {
    * finalized, balancers of release 0.5 may still run, and they would ignore a role's ban on mass
    * deletion.
    */
-  private void requireDenialLevel() {
+  private void requireMassDeletionBanSupport() {
     if (service.layout().level() < Levels.V0_6) {
       throw HttpProblem.conflict(
           "denying mass deletion needs level %d; once all processes run release %s, run `flotilla upgrade finalize`"
@@ -125,7 +126,7 @@ public final class AccessController {
     }
   }
 
-  private static int rate(String text) {
+  private static int parseRate(String text) {
     if (!text.matches("[0-9]{1,7}")) {
       throw HttpProblem.badRequest("operations-per-second must be 0 to 9999999; 0 = no limit");
     }
@@ -174,8 +175,9 @@ public final class AccessController {
         .change(change)
         .handle((_, error) -> {
           HttpProblem problem = error == null ? null : problem(error);
-          gate.audit()
-              .admin(
+          admission
+              .audit()
+              .logAdminAction(
                   request.caller(), "access " + text, problem == null ? "done" : problem.detail());
           if (problem != null) {
             throw problem;
@@ -188,7 +190,7 @@ public final class AccessController {
     Throwable cause =
         error instanceof CompletionException && error.getCause() != null ? error.getCause() : error;
     if (!(cause instanceof AccessChangeException refused)) {
-      return HttpProblem.unconfirmed("the change was not confirmed: " + cause.getMessage());
+      return HttpProblem.outcomeUnknown("the change was not confirmed: " + cause.getMessage());
     }
     return switch (refused.reason()) {
       case NO_SUCH_USER, NO_SUCH_ROLE -> HttpProblem.notFound(refused.reason().text());
@@ -200,18 +202,18 @@ public final class AccessController {
 
   // ---- queries ----
 
-  private ObjectNode test(String name, String key) {
+  private ObjectNode testPermissions(String name, String key) {
     AccessRules rules = access.rules();
     if (rules.user(name).isEmpty()) {
-      throw HttpProblem.notFound("there is no user " + JsonBody.shortened(name));
+      throw HttpProblem.notFound("there is no user " + JsonBody.truncate(name));
     }
-    Permissions may = rules.permissions(new Principal(name, Set.of(), ByteString.EMPTY));
+    Permissions permissions = rules.permissions(new Principal(name, Set.of(), ByteString.EMPTY));
     ByteString bytes = ByteString.copyFromUtf8(key);
     return JsonBody.object()
         .put("user", name)
         .put("key", key)
-        .put("read", may.mayRead(bytes))
-        .put("write", may.mayWrite(bytes));
+        .put("read", permissions.mayRead(bytes))
+        .put("write", permissions.mayWrite(bytes));
   }
 
   @GetMapping("/api/access")
@@ -242,7 +244,7 @@ public final class AccessController {
       ArrayNode write = entry.putArray("write");
       entry.put("denyMassDeletion", role.getDenyMassDeletion());
       for (KeyGrant grant : role.getGrantsList()) {
-        String keys = keys(grant);
+        String keys = formatKeys(grant);
         if (grant.getRead()) {
           read.add(keys);
         }
@@ -258,7 +260,7 @@ public final class AccessController {
    * Formats a grant's keys: {@code app/*} for a prefix, {@code leader} for a single key, or {@code
    * [a, c)} for a range.
    */
-  private static String keys(KeyGrant grant) {
+  private static String formatKeys(KeyGrant grant) {
     ByteString start =
         grant.getKey().equals(KeyInterval.UNBOUNDED) ? ByteString.EMPTY : grant.getKey();
     if (grant.getRangeEnd().isEmpty()) {

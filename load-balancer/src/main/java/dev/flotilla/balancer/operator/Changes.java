@@ -1,7 +1,7 @@
 package dev.flotilla.balancer.operator;
 
+import dev.flotilla.balancer.admission.AdmissionControl;
 import dev.flotilla.balancer.calls.KvCalls;
-import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.WebRequest;
 import dev.flotilla.balancer.http.WebResponse;
@@ -17,8 +17,8 @@ import java.util.concurrent.CompletionException;
 final class Changes {
   private Changes() {}
 
-  static void requireAudit(Gate gate) {
-    if (gate.audit().refuses()) {
+  static void requireAudit(AdmissionControl admission) {
+    if (admission.audit().mustRejectActions()) {
       throw HttpProblem.unavailable("the audit log cannot be written");
     }
   }
@@ -38,8 +38,8 @@ final class Changes {
     } catch (CompletionException e) {
       throw switch (e.getCause()) {
         case RefusedChange refused -> problem(refused);
-        case MetaException meta when meta.isUnknown() ->
-            HttpProblem.unconfirmed(String.valueOf(meta.getMessage()));
+        case MetaException meta when meta.isOutcomeUnknown() ->
+            HttpProblem.outcomeUnknown(String.valueOf(meta.getMessage()));
         case MetaException meta -> HttpProblem.unavailable(String.valueOf(meta.getMessage()));
         case null, default -> e;
       };

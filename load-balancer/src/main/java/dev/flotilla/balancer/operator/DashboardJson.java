@@ -45,14 +45,15 @@ record DashboardJson(KvService service, OperatorServices operator) {
     snapshot
         .cluster()
         .groups()
-        .forEach(group -> groups.add(addWanted(group(group, traffic), snapshot.cluster(), group)));
+        .forEach(
+            group -> groups.add(addDesiredState(group(group, traffic), snapshot.cluster(), group)));
     addProgress(json, snapshot.cluster());
     MaintenanceJson.addTo(json, snapshot);
     json.set("quotas", JsonBody.of(snapshot.cluster().quotas()));
     json.set("balancers", JsonBody.of(snapshot.cluster().balancers()));
-    json.set("hotSlots", JsonBody.of(HotSlot.in(snapshot.cluster())));
+    json.set("hotSlots", JsonBody.of(HotSlot.listFrom(snapshot.cluster())));
     json.set("balancer", balancer(traffic));
-    json.set("load", load(traffic).set("sources", JsonBody.of(traffic.callers().sources())));
+    json.set("load", load(traffic).set("sources", JsonBody.of(traffic.clientLoad().sources())));
     // Records of rejected commands contain key names, so they are redacted per reader and are not
     // part of the shared snapshot.
     var refusals = operator.load().refusals(reader);
@@ -70,11 +71,11 @@ record DashboardJson(KvService service, OperatorServices operator) {
    * Adds the group's state and target slot count as recorded in the metadata group, if they are
    * known.
    */
-  static ObjectNode addWanted(ObjectNode json, ClusterView cluster, ClusterView.Group group) {
+  static ObjectNode addDesiredState(ObjectNode json, ClusterView cluster, ClusterView.Group group) {
     cluster
-        .wanted(group)
-        .ifPresent(
-            wanted -> json.put("state", wanted.state()).put("wantedSlots", wanted.wantedSlots()));
+        .desiredState(group)
+        .ifPresent(desired ->
+            json.put("state", desired.state()).put("wantedSlots", desired.wantedSlots()));
     return json;
   }
 
@@ -110,14 +111,14 @@ record DashboardJson(KvService service, OperatorServices operator) {
     return findings;
   }
 
-  static byte[] of(List<StatusSample> past) {
+  static byte[] of(List<StatusSample> history) {
     ArrayNode samples = JsonBody.array();
-    for (StatusSample sample : past) {
+    for (StatusSample sample : history) {
       ObjectNode json = samples.addObject().put("at", sample.atMillis());
       json.set("balancer", balancer(sample.traffic()));
       json.set("load", load(sample.traffic()));
-      sample.lost().forEach(json.putArray("lost")::add);
-      sample.endangered().forEach(json.putArray("endangered")::add);
+      sample.unavailable().forEach(json.putArray("lost")::add);
+      sample.degraded().forEach(json.putArray("endangered")::add);
     }
     ObjectNode json = JsonBody.object();
     json.set("moments", samples);
@@ -141,17 +142,17 @@ record DashboardJson(KvService service, OperatorServices operator) {
             .put("quorum", group.hasQuorum())
             .put("since", group.sinceMillis());
     // Key count and size come from the most up-to-date replica.
-    ReplicaStatus fullest =
+    ReplicaStatus freshest =
         group.members().stream()
             .map(ClusterView.Member::replica)
             .max(Comparator.comparingLong(ReplicaStatus::getAppliedIndex))
             .orElse(ReplicaStatus.getDefaultInstance());
-    json.put("keys", fullest.getKeys()).put("bytes", fullest.getStateBytes());
+    json.put("keys", freshest.getKeys()).put("bytes", freshest.getStateBytes());
     json.putObject("rates")
         .put("reads", rounded(rates.reads(), 10))
         .put("writes", rounded(rates.writes(), 10))
         .put("failed", rounded(rates.failed(), 10));
-    json.set("load", operations(traffic.callers().ofGroup(group.id())));
+    json.set("load", operations(traffic.clientLoad().ofGroup(group.id())));
     var members = json.putArray("members");
     group.members().forEach(member -> members.add(member(member)));
     return json;
@@ -198,9 +199,9 @@ record DashboardJson(KvService service, OperatorServices operator) {
    * batching.
    */
   private static ObjectNode load(Traffic traffic) {
-    ObjectNode json = operations(traffic.callers().total());
-    json.put("direct", rounded(traffic.callers().direct(), 10));
-    return withLatency(json, traffic.callersLatency());
+    ObjectNode json = operations(traffic.clientLoad().total());
+    json.put("direct", rounded(traffic.clientLoad().direct(), 10));
+    return withLatency(json, traffic.clientLatency());
   }
 
   private static ObjectNode operations(TopReport.Rates rates) {
@@ -239,9 +240,9 @@ record DashboardJson(KvService service, OperatorServices operator) {
   /**
    * Rounds to a fixed number of decimal places.
    *
-   * @param unit 10 for one decimal place, 100 for two
+   * @param scale 10 for one decimal place, 100 for two
    */
-  private static double rounded(double value, double unit) {
-    return Math.round(value * unit) / unit;
+  private static double rounded(double value, double scale) {
+    return Math.round(value * scale) / scale;
   }
 }

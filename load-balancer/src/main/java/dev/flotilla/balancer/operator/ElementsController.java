@@ -29,8 +29,8 @@ import tools.jackson.databind.node.ObjectNode;
  */
 @RestController
 public final class ElementsController {
-  private static final int SHOWN_BYTES = 1 << 10;
-  private static final int SHOWN_FIELDS_OF_ENTRY = 20;
+  private static final int PREVIEW_BYTES = 1 << 10;
+  private static final int MAX_STREAM_ENTRY_FIELDS = 20;
 
   private final KvCalls calls;
 
@@ -93,27 +93,27 @@ public final class ElementsController {
 
   private static void describe(Element element, ObjectNode json) {
     switch (element) {
-      case Element.Value(ByteString value) -> json.set("value", beginning(value));
+      case Element.Value(ByteString value) -> json.set("value", preview(value));
       case Element.Field(ByteString name, ByteString value, _) -> {
-        json.set("name", beginning(name));
-        json.set("value", beginning(value));
+        json.set("name", preview(name));
+        json.set("value", preview(value));
       }
       case Element.Scored(ByteString member, double score) ->
-          json.put("score", DoubleText.withAllDigits(score)).set("value", beginning(member));
+          json.put("score", DoubleText.withAllDigits(score)).set("value", preview(member));
       case Element.Entry entry -> {
         json.put("id", entry.id().toString()).put("fieldCount", entry.fields().size());
         ArrayNode fields = json.putArray("fields");
         entry.fields().stream()
-            .limit(SHOWN_FIELDS_OF_ENTRY)
+            .limit(MAX_STREAM_ENTRY_FIELDS)
             .forEach(field -> describe(field, fields.addObject()));
       }
-      case Element.OfGroup _ -> throw new IllegalArgumentException("a page has no groups");
+      case Element.GroupElement _ -> throw new IllegalArgumentException("a page has no groups");
     }
   }
 
-  private static ObjectNode beginning(ByteString bytes) {
+  private static ObjectNode preview(ByteString bytes) {
     return JsonBody.object()
-        .put("base64", bytes.substring(0, Math.min(bytes.size(), SHOWN_BYTES)).toByteArray())
+        .put("base64", bytes.substring(0, Math.min(bytes.size(), PREVIEW_BYTES)).toByteArray())
         .put("size", bytes.size());
   }
 }

@@ -1,8 +1,8 @@
 package dev.flotilla.balancer.operator;
 
-import dev.flotilla.balancer.access.Level;
-import dev.flotilla.balancer.gate.Caller;
-import dev.flotilla.balancer.gate.Gate;
+import dev.flotilla.balancer.access.Privilege;
+import dev.flotilla.balancer.admission.AdmissionControl;
+import dev.flotilla.balancer.admission.Caller;
 import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.WebRequest;
 import dev.flotilla.balancer.view.ClusterWatch;
@@ -32,15 +32,16 @@ public final class EventsController {
   /** The delay before the browser reconnects. */
   private static final int RETRY_MILLIS = 1_000;
 
-  private final Gate gate;
+  private final AdmissionControl admission;
   private final ClusterWatch watch;
   private final DashboardJson json;
 
   /** The scheduler on which streams block while they wait for updates. */
   private final Scheduler blocking;
 
-  EventsController(KvService service, Gate gate, OperatorServices operator, Executor threads) {
-    this.gate = gate;
+  EventsController(
+      KvService service, AdmissionControl admission, OperatorServices operator, Executor threads) {
+    this.admission = admission;
     this.watch = operator.watch();
     this.json = new DashboardJson(service, operator);
     this.blocking = Schedulers.fromExecutor(threads);
@@ -50,8 +51,9 @@ public final class EventsController {
   ResponseEntity<Flux<byte[]>> events(WebRequest request) {
     Flux<byte[]> events =
         Flux.using(
-            () -> open(lastItem(request)),
-            watcher -> updates(watcher, request.caller()).startWith(Mono.just(opening(watcher))),
+            () -> open(lastEventId(request)),
+            watcher ->
+                updates(watcher, request.caller()).startWith(Mono.just(initialMessages(watcher))),
             ClusterWatch.Watcher::close);
     return ResponseEntity.ok()
         .contentType(MediaType.TEXT_EVENT_STREAM)
@@ -59,18 +61,18 @@ public final class EventsController {
         .body(events.subscribeOn(blocking));
   }
 
-  private ClusterWatch.Watcher open(long lastItem) {
+  private ClusterWatch.Watcher open(long lastEventId) {
     return watch
-        .watch(lastItem)
+        .watch(lastEventId)
         .orElseThrow(() ->
             HttpProblem.unavailable(
                 "too many event streams are open, or the balancer is shutting down"));
   }
 
-  private static byte[] opening(ClusterWatch.Watcher watcher) {
+  private static byte[] initialMessages(ClusterWatch.Watcher watcher) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     out.writeBytes(utf8("retry: " + RETRY_MILLIS + "\n\n"));
-    event(out, "event: past", DashboardJson.of(watcher.past()));
+    writeEvent(out, "event: past", DashboardJson.of(watcher.initialHistory()));
     return out.toByteArray();
   }
 
@@ -83,7 +85,7 @@ public final class EventsController {
       try {
         watcher
             .next()
-            .filter(_ -> gate.permits(caller, Level.OBSERVE))
+            .filter(_ -> admission.permits(caller, Privilege.OBSERVE))
             .map(update -> messages(update, caller))
             .ifPresentOrElse(sink::next, sink::complete);
       } catch (InterruptedException e) {
@@ -96,16 +98,19 @@ public final class EventsController {
   private byte[] messages(ClusterWatch.Update update, Caller caller) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     for (Feed.Item item : update.items()) {
-      event(out, "event: feed\nid: " + item.id(), DashboardJson.of(item));
+      writeEvent(out, "event: feed\nid: " + item.id(), DashboardJson.of(item));
     }
     ClusterWatch.Snapshot snapshot = update.snapshot();
     if (snapshot != null) {
-      event(out, "event: cluster", json.of(snapshot, gate.uncounted(caller).permissions()));
+      writeEvent(
+          out,
+          "event: cluster",
+          json.of(snapshot, admission.newUncountedPermit(caller).permissions()));
     }
     return out.toByteArray();
   }
 
-  private static void event(ByteArrayOutputStream out, String head, byte[] line) {
+  private static void writeEvent(ByteArrayOutputStream out, String head, byte[] line) {
     out.writeBytes(utf8(head + "\ndata: "));
     out.writeBytes(line);
     out.writeBytes(utf8("\n\n"));
@@ -115,7 +120,7 @@ public final class EventsController {
    * Returns the id of the last event that a reconnecting browser has received, or 0 if there is
    * none.
    */
-  private static long lastItem(WebRequest request) {
+  private static long lastEventId(WebRequest request) {
     String seen = request.header("Last-Event-ID");
     return seen != null && seen.matches("[0-9]{1,18}") ? Long.parseLong(seen) : 0;
   }

@@ -21,7 +21,7 @@ final class JsonFields {
     object = JsonBody.tree(body);
     for (String name : object.propertyNames()) {
       if (!known.contains(name)) {
-        throw HttpProblem.badRequest("there is no field " + JsonBody.shortened(name));
+        throw HttpProblem.badRequest("there is no field " + JsonBody.truncate(name));
       }
     }
   }
@@ -33,17 +33,17 @@ final class JsonFields {
     return this;
   }
 
-  String text(String name, String otherwise) {
-    return has(name, JsonNode::isString, "a string") ? object.get(name).asString() : otherwise;
+  String text(String name, String defaultValue) {
+    return has(name, JsonNode::isString, "a string") ? object.get(name).asString() : defaultValue;
   }
 
-  int number(String name, int otherwise) {
-    return has(name, JsonNode::isInt, "a whole number") ? object.get(name).asInt() : otherwise;
+  int number(String name, int defaultValue) {
+    return has(name, JsonNode::isInt, "a whole number") ? object.get(name).asInt() : defaultValue;
   }
 
-  long longNumber(String name, long otherwise) {
+  long longNumber(String name, long defaultValue) {
     Predicate<JsonNode> isLong = number -> number.isInt() || number.isLong();
-    return has(name, isLong, "a whole number") ? object.get(name).asLong() : otherwise;
+    return has(name, isLong, "a whole number") ? object.get(name).asLong() : defaultValue;
   }
 
   boolean flag(String name) {

@@ -35,8 +35,8 @@ public final class KeyspaceController {
   private static final int DEFAULT_LIMIT = 25;
   private static final int MAX_LIMIT = 100;
   private static final int SHOWN_VALUE_BYTES = 256;
-  private static final Set<String> FOR_LEASES = Set.of("group", "limit", "cursor");
-  private static final Set<String> FOR_KEYS = Set.of("group", "limit", "cursor", "prefix");
+  private static final Set<String> LEASE_PARAMETERS = Set.of("group", "limit", "cursor");
+  private static final Set<String> KEY_PARAMETERS = Set.of("group", "limit", "cursor", "prefix");
 
   private final KvService service;
   private final MvccService keyspaces;
@@ -48,7 +48,7 @@ public final class KeyspaceController {
 
   @GetMapping("/api/keyspace/keys")
   ObjectNode keys(WebRequest request) {
-    QueryString query = QueryString.parse(request.query(), FOR_KEYS);
+    QueryString query = QueryString.parse(request.query(), KEY_PARAMETERS);
     return page(
         request,
         query,
@@ -66,12 +66,12 @@ public final class KeyspaceController {
         .put("size", value.size())
         .put("revision", kv.getModRevision())
         .put("version", kv.getVersion())
-        .put("lease", kv.getLease() == 0 ? null : id(kv.getLease()));
+        .put("lease", kv.getLease() == 0 ? null : formatLeaseId(kv.getLease()));
   }
 
   @GetMapping("/api/keyspace/locks")
   ObjectNode locks(WebRequest request) {
-    QueryString query = QueryString.parse(request.query(), FOR_KEYS);
+    QueryString query = QueryString.parse(request.query(), KEY_PARAMETERS);
     return page(
         request,
         query,
@@ -79,21 +79,21 @@ public final class KeyspaceController {
         browser -> browser.locks(range(query), limit(query)),
         (lock, json) ->
             json.put("nameBase64", lock.name().toByteArray())
-                .put("lease", id(lock.holder().getLease()))
+                .put("lease", formatLeaseId(lock.holder().getLease()))
                 .put("token", lock.holder().getCreateRevision())
                 .put("waiters", lock.waiters()));
   }
 
   @GetMapping("/api/keyspace/leases")
   ObjectNode leases(WebRequest request) {
-    QueryString query = QueryString.parse(request.query(), FOR_LEASES);
+    QueryString query = QueryString.parse(request.query(), LEASE_PARAMETERS);
     return page(
         request,
         query,
         "leases",
-        browser -> browser.leases(lastLease(query), limit(query)),
+        browser -> browser.leases(leaseCursor(query), limit(query)),
         (lease, json) -> {
-          json.put("id", id(lease.id()))
+          json.put("id", formatLeaseId(lease.id()))
               .put("owner", lease.info().getOwner().isEmpty() ? null : lease.info().getOwner())
               .put("grantedSeconds", lease.info().getGrantedSeconds())
               .put("remainingSeconds", lease.info().getRemainingSeconds())
@@ -134,13 +134,13 @@ public final class KeyspaceController {
         switch (page.next()) {
           case ByteString key ->
               Base64.getUrlEncoder().withoutPadding().encodeToString(key.toByteArray());
-          case Long lease -> id(lease);
+          case Long lease -> formatLeaseId(lease);
           case null, default -> null;
         });
   }
 
   /** Formats a lease id as etcdctl does. */
-  private static String id(long lease) {
+  private static String formatLeaseId(long lease) {
     return "%016x".formatted(lease);
   }
 
@@ -154,7 +154,7 @@ public final class KeyspaceController {
     }
   }
 
-  private static @Nullable Long lastLease(QueryString query) {
+  private static @Nullable Long leaseCursor(QueryString query) {
     try {
       return query.text("cursor").map(text -> Long.parseUnsignedLong(text, 16)).orElse(null);
     } catch (NumberFormatException e) {

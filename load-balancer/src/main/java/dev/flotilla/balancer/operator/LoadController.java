@@ -1,7 +1,7 @@
 package dev.flotilla.balancer.operator;
 
+import dev.flotilla.balancer.admission.AdmissionControl;
 import dev.flotilla.balancer.calls.KvCalls;
-import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.JsonBody;
 import dev.flotilla.balancer.http.QueryString;
@@ -32,21 +32,21 @@ import org.springframework.web.bind.annotation.RestController;
  */
 @RestController
 public final class LoadController {
-  private static final int USUAL_ROWS = 10;
+  private static final int DEFAULT_ROWS = 10;
   private static final String SLOWER_THAN = "slowerThan";
   private static final String MAX_ENTRIES = "maxEntries";
 
-  private final Gate gate;
+  private final AdmissionControl admission;
   private final ClusterLoad load;
 
-  LoadController(Gate gate, OperatorServices operator) {
-    this.gate = gate;
+  LoadController(AdmissionControl admission, OperatorServices operator) {
+    this.admission = admission;
     this.load = operator.load();
   }
 
   @GetMapping("/api/top")
   TopReport top(WebRequest request) {
-    int rows = limit(request, USUAL_ROWS, TopReport.MAX_ROWS);
+    int rows = limit(request, DEFAULT_ROWS, TopReport.MAX_ROWS);
     return KvCalls.await(load.top(request.permit().permissions(), rows));
   }
 
@@ -87,19 +87,19 @@ public final class LoadController {
   private SlowReport change(
       WebRequest request, String text, Supplier<CompletableFuture<SlowSettings>> change) {
     var _ = QueryString.parse(request.query(), Set.of());
-    Changes.requireAudit(gate);
+    Changes.requireAudit(admission);
     try {
-      SlowSettings now = Changes.await(change.get());
-      gate.audit().admin(request.caller(), text, SlowLogSettings.describe(now));
+      SlowSettings updated = Changes.await(change.get());
+      admission.audit().logAdminAction(request.caller(), text, SlowLogSettings.describe(updated));
     } catch (HttpProblem problem) {
-      gate.audit().admin(request.caller(), text, problem.detail());
+      admission.audit().logAdminAction(request.caller(), text, problem.detail());
       throw problem;
     }
     return report(request, 0);
   }
 
   private SlowReport report(WebRequest request, int entries) {
-    return KvCalls.await(load.slow(request.permit().permissions(), entries));
+    return KvCalls.await(load.fetchSlowLog(request.permit().permissions(), entries));
   }
 
   private static long micros(String text) {
@@ -113,11 +113,11 @@ public final class LoadController {
     }
   }
 
-  private static int limit(WebRequest request, int usual, int max) {
+  private static int limit(WebRequest request, int defaultLimit, int max) {
     return QueryString.parse(request.query(), Set.of("limit"))
         .text("limit")
         .map(text -> number("limit", text, 1, max))
-        .orElse(usual);
+        .orElse(defaultLimit);
   }
 
   private static int number(String name, String text, int min, int max) {

@@ -46,5 +46,5 @@ public interface LocalNodes {
    *
    * @return one sentence that says what was done
    */
-  String act(Action action, String node) throws RefusedException;
+  String perform(Action action, String node) throws RefusedException;
 }

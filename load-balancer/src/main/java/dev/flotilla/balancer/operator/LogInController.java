@@ -3,7 +3,7 @@ package dev.flotilla.balancer.operator;
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.access.Permissions;
 import dev.flotilla.balancer.access.Principal;
-import dev.flotilla.balancer.gate.Gate;
+import dev.flotilla.balancer.admission.AdmissionControl;
 import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.JsonBody;
 import dev.flotilla.balancer.http.WebRequest;
@@ -28,10 +28,10 @@ import tools.jackson.databind.node.ObjectNode;
 @RestController
 @RequestMapping("/api/log-in")
 public final class LogInController {
-  private final Gate gate;
+  private final AdmissionControl admission;
 
-  LogInController(Gate gate) {
-    this.gate = gate;
+  LogInController(AdmissionControl admission) {
+    this.admission = admission;
   }
 
   /**
@@ -40,13 +40,13 @@ public final class LogInController {
   @GetMapping
   ObjectNode currentUser(WebRequest request) {
     Principal principal = request.caller().principal();
-    Permissions may = request.permit().permissions();
+    Permissions permissions = request.permit().permissions();
     ObjectNode json =
         JsonBody.object()
             .put("user", principal == null ? null : principal.user())
-            .put("level", may.level().name().toLowerCase(Locale.ROOT));
-    describe(may.readable(), json.putArray("readable"));
-    describe(may.writable(), json.putArray("writable"));
+            .put("level", permissions.level().name().toLowerCase(Locale.ROOT));
+    describe(permissions.readable(), json.putArray("readable"));
+    describe(permissions.writable(), json.putArray("writable"));
     return json;
   }
 
@@ -66,16 +66,16 @@ public final class LogInController {
         JsonBody.strings(request.body(), Set.of("token"), Set.of())
             .getOrDefault("token", "")
             .strip();
-    CompletableFuture<Void> keys = gate.access().awaitKeys(token);
-    if (keys != null) {
-      keys.join(); // fetching the JWT signing keys has its own timeout
+    CompletableFuture<Void> jwtKeys = admission.access().awaitKeys(token);
+    if (jwtKeys != null) {
+      jwtKeys.join(); // fetching the JWT signing keys has its own timeout
     }
     // Other characters, such as a semicolon, would end the cookie's value.
-    boolean known =
+    boolean valid =
         token.matches("[A-Za-z0-9._-]+")
-            && gate.access().identify(gate.access().rules(), token).isPresent();
-    if (!known) {
-      gate.audit().logInRefused(request.caller(), "unknown token");
+            && admission.access().identify(admission.access().rules(), token).isPresent();
+    if (!valid) {
+      admission.audit().logFailedLogin(request.caller(), "unknown token");
       throw HttpProblem.unauthenticated("unknown token");
     }
     return cookie(request, token);

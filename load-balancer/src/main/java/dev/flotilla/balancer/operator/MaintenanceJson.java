@@ -62,12 +62,12 @@ final class MaintenanceJson {
       json.put("health", shown.state()).put("score", shown.score()).put("reason", shown.reason());
     }
     // "orders" lists the node's administrative states, such as being restarted.
-    ArrayNode orders = json.putArray("orders");
+    ArrayNode adminStates = json.putArray("orders");
     if (!node.state().equals("active")) {
-      orders.add(node.state());
+      adminStates.add(node.state());
     }
     if (node.id() == snapshot.restarting()) {
-      orders.add("restarting");
+      adminStates.add("restarting");
     }
     return json;
   }
@@ -98,6 +98,6 @@ final class MaintenanceJson {
                     backup.hasRestorableAgeMillis()
                         ? Long.valueOf(backup.getRestorableAgeMillis())
                         : null)
-                .set("targets", JsonBody.of(BackupTarget.in(backup))));
+                .set("targets", JsonBody.of(BackupTarget.listFrom(backup))));
   }
 }

@@ -1,7 +1,7 @@
 package dev.flotilla.balancer.operator;
 
+import dev.flotilla.balancer.admission.AdmissionControl;
 import dev.flotilla.balancer.calls.KvCalls;
-import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.JsonBody;
 import dev.flotilla.balancer.http.WebRequest;
@@ -39,13 +39,14 @@ public final class OperationsController {
 
   private final KvService service;
   private final KvCalls calls;
-  private final Gate gate;
+  private final AdmissionControl admission;
   private final OperatorServices operator;
 
-  OperationsController(KvService service, KvCalls calls, Gate gate, OperatorServices operator) {
+  OperationsController(
+      KvService service, KvCalls calls, AdmissionControl admission, OperatorServices operator) {
     this.service = service;
     this.calls = calls;
-    this.gate = gate;
+    this.admission = admission;
     this.operator = operator;
   }
 
@@ -90,7 +91,7 @@ public final class OperationsController {
   @PostMapping("/api/step-down")
   ResponseEntity<ObjectNode> stepDown(WebRequest request) {
     Changes.requireJson(request);
-    Changes.requireAudit(gate);
+    Changes.requireAudit(admission);
     String name =
         JsonBody.strings(request.body(), Set.of("group"), Set.of()).getOrDefault("group", "");
     ClusterView cluster = KvCalls.await(operator.monitor().fetchView(service.groups(), List.of()));
@@ -99,7 +100,7 @@ public final class OperationsController {
             .filter(view -> view.name().equals(name))
             .findFirst()
             .orElseThrow(
-                () -> HttpProblem.notFound("there is no group " + JsonBody.shortened(name)));
+                () -> HttpProblem.notFound("there is no group " + JsonBody.truncate(name)));
     ClusterView.Member leader = group.leader();
     if (leader == null) {
       throw HttpProblem.conflict(name + " has no leader that could transfer it");
@@ -132,7 +133,7 @@ public final class OperationsController {
                 .map(Transfer::getMessage)
                 .filter(text -> !text.isBlank())
                 .orElse(from + " gave no answer in time; it may still transfer " + name);
-    gate.audit().admin(request.caller(), "step-down " + name, message);
+    admission.audit().logAdminAction(request.caller(), "step-down " + name, message);
     operator
         .watch()
         .report(Kind.STEP_DOWN, done ? Severity.INFO : Severity.WARN, name, from, message);
@@ -152,7 +153,7 @@ public final class OperationsController {
       throw HttpProblem.notFound("this balancer was started without --enable-chaos");
     }
     Changes.requireJson(request);
-    Changes.requireAudit(gate);
+    Changes.requireAudit(admission);
     var fields = JsonBody.strings(request.body(), Set.of("action", "node"), Set.of());
     LocalNodes.Action action =
         LocalNodes.Action.parse(fields.getOrDefault("action", ""))
@@ -162,11 +163,11 @@ public final class OperationsController {
     String node = fields.getOrDefault("node", "");
     String message;
     try {
-      message = nodes.act(action, node);
+      message = nodes.perform(action, node);
     } catch (LocalNodes.RefusedException e) {
       throw HttpProblem.conflict(String.valueOf(e.getMessage()));
     }
-    gate.audit().admin(request.caller(), action.text() + " " + node, message);
+    admission.audit().logAdminAction(request.caller(), action.text() + " " + node, message);
     operator.watch().report(Kind.CHAOS, Severity.WARN, null, node, message);
     return JsonBody.object().put("node", node).put("action", action.text()).put("message", message);
   }

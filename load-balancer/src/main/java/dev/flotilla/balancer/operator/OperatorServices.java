@@ -7,7 +7,7 @@ import dev.flotilla.control.balancers.BalancerMembership;
 import dev.flotilla.control.cluster.ClusterAdmin;
 import dev.flotilla.control.cluster.ClusterMonitor;
 import dev.flotilla.control.operations.ClusterOperations;
-import dev.flotilla.control.quota.QuotaSurvey;
+import dev.flotilla.control.quota.QuotaUsageCollector;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -31,7 +31,7 @@ public record OperatorServices(
     ClusterMonitor monitor,
     ClusterWatch watch,
     ClusterLoad load,
-    QuotaSurvey quotas,
+    QuotaUsageCollector quotas,
     MvccService keyspaces,
     @Nullable ClusterOperations operations,
     @Nullable BalancerMembership membership,

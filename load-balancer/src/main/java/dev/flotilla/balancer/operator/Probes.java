@@ -1,7 +1,7 @@
 package dev.flotilla.balancer.operator;
 
 import dev.flotilla.balancer.access.AccessControl;
-import dev.flotilla.balancer.access.Level;
+import dev.flotilla.balancer.access.Privilege;
 import dev.flotilla.balancer.calls.KvCalls;
 import dev.flotilla.balancer.http.JsonBody;
 import dev.flotilla.balancer.http.Routes.Route;
@@ -35,7 +35,7 @@ public record Probes(
     KvService service,
     AccessControl access,
     ClusterWatch watch,
-    NodeReach nodes,
+    NodeReachability nodes,
     BooleanSupplier reachesMajority) {
   /**
    * The options of readiness reads. The timeout is shorter than those of external health checks,
@@ -46,22 +46,22 @@ public record Probes(
   public List<Route> routes() {
     return List.of(
         Route.page("/livez", _ -> WebResponse.json(200, JsonBody.object().put("live", true)))
-            .withLevel(Level.ANYONE),
-        Route.page("/reachz", this::reach).withLevel(Level.ANYONE),
-        Route.page("/readyz", this::readiness).withLevel(Level.ANYONE));
+            .withLevel(Privilege.ANYONE),
+        Route.page("/reachz", this::reachability).withLevel(Privilege.ANYONE),
+        Route.page("/readyz", this::readiness).withLevel(Privilege.ANYONE));
   }
 
   /**
    * Serves the probe for proxies. It fails only if no node is reachable, when any other balancer
    * would serve at least as well.
    */
-  private WebResponse reach(WebRequest request) {
-    boolean reaches = nodes.anyAnswers().join();
+  private WebResponse reachability(WebRequest request) {
+    boolean reaches = nodes.isAnyReachable().join();
     ObjectNode json = JsonBody.object().put("reaches", reaches);
     if (reaches && !reachesMajority.getAsBoolean()) {
       json.put("minority", true);
     }
-    return answer(reaches, json);
+    return response(reaches, json);
   }
 
   /**
@@ -72,11 +72,11 @@ public record Probes(
    */
   private WebResponse readiness(WebRequest request) {
     ArrayNode groups = JsonBody.array();
-    ArrayNode lacking = JsonBody.array();
+    ArrayNode notReady = JsonBody.array();
     Map<GroupView, CompletableFuture<KvAnswer>> reads = new LinkedHashMap<>();
     // Refreshes the feature level, so that a ready balancer supports an upgrade that has just been
     // finalized.
-    CompletableFuture<Void> level = service.refreshLevel();
+    CompletableFuture<Void> levelRefresh = service.refreshLevel();
     // Uses one slot table for both the slot count and the key search, because a group may lose its
     // last slot in between.
     SlotTable slots = service.slots();
@@ -86,7 +86,7 @@ public record Probes(
       } else if (slots.slotCount(group.id()) > 0) {
         KvRequest get =
             KvRequest.Read.ofValue(
-                aKeyOf(group.id(), slots), 0, KvRequest.Consistency.LINEARIZABLE);
+                findKeyOwnedBy(group.id(), slots), 0, KvRequest.Consistency.LINEARIZABLE);
         reads.put(group, service.execute(get, READINESS));
       }
     }
@@ -95,37 +95,37 @@ public record Probes(
       boolean ready = !(KvCalls.await(read.getValue()) instanceof KvAnswer.Failed);
       groups.add(JsonBody.object().put("group", group.name()).put("ready", ready));
       if (!ready) {
-        lacking.add(group.name());
+        notReady.add(group.name());
       }
     }
-    level.join();
-    if (!access.rules().isKnown() || !service.knowsLevel()) {
-      lacking.add("meta");
+    levelRefresh.join();
+    if (!access.rules().isLoaded() || !service.knowsLevel()) {
+      notReady.add("meta");
     }
-    boolean ready = lacking.isEmpty();
+    boolean ready = notReady.isEmpty();
     ObjectNode json = JsonBody.object().put("ready", ready);
     json.set("groups", groups);
     if (!ready) {
       ArrayNode causes = json.putArray("causes");
       watch
           .diagnosis()
-          .ifPresent(now ->
-              now.findings().stream()
+          .ifPresent(diagnosis ->
+              diagnosis.findings().stream()
                   .filter(finding -> finding.runbook() != Finding.Runbook.BALANCER_MISSING)
                   .forEach(finding -> causes.add(finding.text())));
     }
-    json.set("lacking", lacking);
-    return answer(ready, json);
+    json.set("lacking", notReady);
+    return response(ready, json);
   }
 
-  private static WebResponse answer(boolean isWell, ObjectNode json) {
-    return isWell
+  private static WebResponse response(boolean healthy, ObjectNode json) {
+    return healthy
         ? WebResponse.json(200, json)
         : WebResponse.json(503, json).header("Retry-After", "1");
   }
 
   /** Finds a key that the group owns, by trying "0", "1" and so on. */
-  private static byte[] aKeyOf(int group, SlotTable slots) {
+  private static byte[] findKeyOwnedBy(int group, SlotTable slots) {
     int number = 0;
     while (true) {
       byte[] key = Integer.toString(number++).getBytes(StandardCharsets.US_ASCII);

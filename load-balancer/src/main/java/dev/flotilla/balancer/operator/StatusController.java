@@ -58,13 +58,13 @@ public final class StatusController {
     ArrayNode groups = json.putArray("groups");
     cluster
         .groups()
-        .forEach(group -> groups.add(DashboardJson.addWanted(group(group), cluster, group)));
+        .forEach(group -> groups.add(DashboardJson.addDesiredState(group(group), cluster, group)));
     DashboardJson.addProgress(json, cluster);
-    json.set("hotSlots", JsonBody.of(HotSlot.in(cluster)));
-    json.set("locks", JsonBody.of(GroupLocks.in(cluster)));
+    json.set("hotSlots", JsonBody.of(HotSlot.listFrom(cluster)));
+    json.set("locks", JsonBody.of(GroupLocks.listFrom(cluster)));
     json.set("quotas", JsonBody.of(cluster.quotas()));
     json.set("balancers", JsonBody.of(cluster.balancers()));
-    json.set("backupTargets", JsonBody.of(BackupTarget.in(cluster)));
+    json.set("backupTargets", JsonBody.of(BackupTarget.listFrom(cluster)));
     cluster
         .backup()
         .filter(BackupStatus::hasRestorableAgeMillis)

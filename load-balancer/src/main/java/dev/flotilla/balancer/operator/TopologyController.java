@@ -1,7 +1,7 @@
 package dev.flotilla.balancer.operator;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.balancer.gate.Gate;
+import dev.flotilla.balancer.admission.AdmissionControl;
 import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.JsonBody;
 import dev.flotilla.balancer.http.QueryString;
@@ -44,11 +44,11 @@ import tools.jackson.databind.node.ObjectNode;
 public final class TopologyController {
   private static final Set<String> OPTIONS = Set.of("dry-run", "force");
 
-  private final Gate gate;
+  private final AdmissionControl admission;
   private final OperatorServices operator;
 
-  TopologyController(Gate gate, OperatorServices operator) {
-    this.gate = gate;
+  TopologyController(AdmissionControl admission, OperatorServices operator) {
+    this.admission = admission;
     this.operator = operator;
   }
 
@@ -71,7 +71,7 @@ public final class TopologyController {
     return change(
         request,
         OPTIONS,
-        "groups add " + JsonBody.shortened(group.name()),
+        "groups add " + JsonBody.truncate(group.name()),
         options -> operations().addGroup(group, options));
   }
 
@@ -80,7 +80,7 @@ public final class TopologyController {
     Changes.requireJson(request);
     int weight =
         new JsonFields(request.body(), Set.of("weight")).require("weight").number("weight", 0);
-    String text = "groups weight " + JsonBody.shortened(name) + " " + weight;
+    String text = "groups weight " + JsonBody.truncate(name) + " " + weight;
     return change(request, OPTIONS, text, options -> operations().setWeight(name, weight, options));
   }
 
@@ -88,8 +88,7 @@ public final class TopologyController {
   ChangeResult removeGroup(@PathVariable("name") String name, WebRequest request) {
     Set<String> known = Set.of("dry-run", "force", "delete-data");
     boolean deleteData = QueryString.parse(request.query(), known).flag("delete-data");
-    String text =
-        "groups remove " + JsonBody.shortened(name) + (deleteData ? " --delete-data" : "");
+    String text = "groups remove " + JsonBody.truncate(name) + (deleteData ? " --delete-data" : "");
     return change(
         request, known, text, options -> operations().removeGroup(name, deleteData, options));
   }
@@ -99,7 +98,7 @@ public final class TopologyController {
     return change(
         request,
         OPTIONS,
-        "nodes remove " + JsonBody.shortened(name),
+        "nodes remove " + JsonBody.truncate(name),
         options -> operations().removeNode(name, options));
   }
 
@@ -108,7 +107,7 @@ public final class TopologyController {
     return change(
         request,
         OPTIONS,
-        "nodes pause " + JsonBody.shortened(name),
+        "nodes pause " + JsonBody.truncate(name),
         options -> operations().pauseNode(name, options));
   }
 
@@ -117,7 +116,7 @@ public final class TopologyController {
     return change(
         request,
         OPTIONS,
-        "nodes resume " + JsonBody.shortened(name),
+        "nodes resume " + JsonBody.truncate(name),
         options -> operations().resumeNode(name, options));
   }
 
@@ -129,10 +128,10 @@ public final class TopologyController {
           "this cluster has no group meta, so its balancers do not register");
     }
     String summary =
-        audited(
+        runAudited(
             request,
             Set.of(),
-            "balancers remove " + JsonBody.shortened(name),
+            "balancers remove " + JsonBody.truncate(name),
             _ -> membership.remove(name).thenApply(_ -> "The balancer " + name + " is removed."),
             Function.identity(),
             _ -> true);
@@ -147,12 +146,12 @@ public final class TopologyController {
 
   @PostMapping("/api/placement/pause")
   PlacementReport pausePlacement(WebRequest request) {
-    return place(request, "pause", dryRun -> operations().pausePlacement(true, dryRun));
+    return changePlacement(request, "pause", dryRun -> operations().pausePlacement(true, dryRun));
   }
 
   @PostMapping("/api/placement/resume")
   PlacementReport resumePlacement(WebRequest request) {
-    return place(request, "resume", dryRun -> operations().pausePlacement(false, dryRun));
+    return changePlacement(request, "resume", dryRun -> operations().pausePlacement(false, dryRun));
   }
 
   @PostMapping("/api/placement")
@@ -162,21 +161,21 @@ public final class TopologyController {
         new JsonFields(request.body(), PlacementSettings.DEFAULT.all().keySet()).scalars();
     String text =
         settings.entrySet().stream()
-            .map(each -> each.getKey() + "=" + JsonBody.shortened(each.getValue()))
+            .map(each -> each.getKey() + "=" + JsonBody.truncate(each.getValue()))
             .collect(Collectors.joining(" ", "set ", ""));
-    return place(request, text, dryRun -> operations().setPlacement(settings, dryRun));
+    return changePlacement(request, text, dryRun -> operations().setPlacement(settings, dryRun));
   }
 
   @PutMapping("/api/placement/pinned/{name}")
   PlacementReport pin(@PathVariable("name") String name, WebRequest request) {
-    String text = "pin " + JsonBody.shortened(name);
-    return place(request, text, dryRun -> operations().pinGroup(name, true, dryRun));
+    String text = "pin " + JsonBody.truncate(name);
+    return changePlacement(request, text, dryRun -> operations().pinGroup(name, true, dryRun));
   }
 
   @DeleteMapping("/api/placement/pinned/{name}")
   PlacementReport unpin(@PathVariable("name") String name, WebRequest request) {
-    String text = "unpin " + JsonBody.shortened(name);
-    return place(request, text, dryRun -> operations().pinGroup(name, false, dryRun));
+    String text = "unpin " + JsonBody.truncate(name);
+    return changePlacement(request, text, dryRun -> operations().pinGroup(name, false, dryRun));
   }
 
   @GetMapping("/api/quotas")
@@ -227,10 +226,10 @@ public final class TopologyController {
         query
             .text("prefix")
             .orElseThrow(() -> HttpProblem.badRequest("the parameter prefix is missing"));
-    return audited(
+    return runAudited(
         request,
         parameters,
-        "quota " + text + " " + JsonBody.shortened(name),
+        "quota " + text + " " + JsonBody.truncate(name),
         options -> change.apply(ByteString.copyFrom(query.bytes("prefix")), options.dryRun()),
         QuotaReport::summary,
         QuotaReport::changed);
@@ -239,7 +238,7 @@ public final class TopologyController {
   @GetMapping("/api/limits")
   LimitsReport limits(WebRequest request) {
     var _ = QueryString.parse(request.query(), Set.of());
-    return atThisBalancer(Changes.await(operations().limits()));
+    return applyLocally(Changes.await(operations().limits()));
   }
 
   @PutMapping("/api/limits")
@@ -249,8 +248,8 @@ public final class TopologyController {
         new JsonFields(request.body(), Set.of("valueBytes"))
             .require("valueBytes")
             .longNumber("valueBytes", 0);
-    return atThisBalancer(
-        audited(
+    return applyLocally(
+        runAudited(
             request,
             Set.of("dry-run"),
             "limits raise --value-bytes " + bytes,
@@ -264,18 +263,20 @@ public final class TopologyController {
    * even if its cached metadata lags. If the configuration file fixes this balancer's limit, that
    * limit is added to the report.
    */
-  private LimitsReport atThisBalancer(LimitsReport report) {
-    if (report.valueBytes() > gate.maxValueBytes()) {
-      gate.learnValueLimit(report.valueBytes());
+  private LimitsReport applyLocally(LimitsReport report) {
+    if (report.valueBytes() > admission.maxValueBytes()) {
+      admission.updateValueLimit(report.valueBytes());
     }
-    return gate.limits().followsCluster() ? report : report.withFile(gate.maxValueBytes());
+    return admission.limits().followsCluster()
+        ? report
+        : report.withFileValueBytes(admission.maxValueBytes());
   }
 
-  private PlacementReport place(
+  private PlacementReport changePlacement(
       WebRequest request,
       String text,
       Function<Boolean, CompletableFuture<PlacementReport>> change) {
-    return audited(
+    return runAudited(
         request,
         Set.of("dry-run"),
         "placement " + text,
@@ -289,7 +290,8 @@ public final class TopologyController {
       Set<String> parameters,
       String text,
       Function<ChangeOptions, CompletableFuture<ChangeResult>> change) {
-    return audited(request, parameters, text, change, ChangeResult::summary, ChangeResult::changed);
+    return runAudited(
+        request, parameters, text, change, ChangeResult::summary, ChangeResult::changed);
   }
 
   /**
@@ -298,7 +300,7 @@ public final class TopologyController {
    * @param parameters the allowed query parameters
    * @param text the description of the change for the audit log
    */
-  private <R> R audited(
+  private <R> R runAudited(
       WebRequest request,
       Set<String> parameters,
       String text,
@@ -310,16 +312,16 @@ public final class TopologyController {
     if (options.dryRun()) {
       return Changes.await(change.apply(options));
     }
-    Changes.requireAudit(gate);
-    String audited = text + (options.force() ? " --force" : "");
+    Changes.requireAudit(admission);
+    String auditText = text + (options.force() ? " --force" : "");
     R result;
     try {
       result = Changes.await(change.apply(options));
     } catch (HttpProblem problem) {
-      gate.audit().admin(request.caller(), audited, problem.detail());
+      admission.audit().logAdminAction(request.caller(), auditText, problem.detail());
       throw problem;
     }
-    gate.audit().admin(request.caller(), audited, summary.apply(result));
+    admission.audit().logAdminAction(request.caller(), auditText, summary.apply(result));
     if (changed.test(result)) {
       operator.watch().report(Kind.TOPOLOGY, Severity.INFO, null, null, summary.apply(result));
     }

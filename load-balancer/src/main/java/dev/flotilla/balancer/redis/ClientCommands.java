@@ -6,8 +6,8 @@ import static dev.flotilla.redis.command.CommandFlag.NOSCRIPT;
 import static dev.flotilla.redis.command.CommandFlag.STALE;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.balancer.access.Level;
-import dev.flotilla.balancer.gate.Permit;
+import dev.flotilla.balancer.access.Privilege;
+import dev.flotilla.balancer.admission.Permit;
 import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandGroup;
@@ -36,8 +36,8 @@ import java.util.function.Predicate;
  */
 final class ClientCommands {
   private static final int MAX_NAME_BYTES = 1 << 10;
-  private static final CommandFlag[] PLAIN = {NOSCRIPT, LOADING, STALE};
-  private static final CommandFlag[] OF_OTHERS = {ADMIN, NOSCRIPT, LOADING, STALE};
+  private static final CommandFlag[] DEFAULT_FLAGS = {NOSCRIPT, LOADING, STALE};
+  private static final CommandFlag[] ADMIN_FLAGS = {ADMIN, NOSCRIPT, LOADING, STALE};
 
   private final RedisClients clients;
 
@@ -52,7 +52,7 @@ final class ClientCommands {
         3,
         "Is refused while a quota evicts keys of the port, because each read then counts as a use.",
         this::setNoTouch,
-        PLAIN);
+        DEFAULT_FLAGS);
   }
 
   /** Registers the subcommands that do not concern keys, which the Sentinel port has too. */
@@ -63,99 +63,99 @@ final class ClientCommands {
         2,
         "Returns the connection's id.",
         (client, _) -> Reply.integer(client.id),
-        PLAIN);
+        DEFAULT_FLAGS);
     local.add(
         "CLIENT|GETNAME",
         2,
         "Returns the connection's name.",
         (client, _) -> client.name.isEmpty() ? Reply.NULL : Reply.bulk(client.name),
-        PLAIN);
+        DEFAULT_FLAGS);
     local.add(
         "CLIENT|SETNAME connection-name",
         3,
         "Names the connection.",
         ClientCommands::setName,
-        PLAIN);
+        DEFAULT_FLAGS);
     local.add(
         "CLIENT|SETINFO (LIB-NAME libname | LIB-VER libver)",
         4,
         "Names the client's library or its version.",
         ClientCommands::setInfo,
-        PLAIN);
+        DEFAULT_FLAGS);
     local.add(
         "CLIENT|REPLY (ON | OFF | SKIP)",
         3,
         "Turns the connection's replies on or off, or leaves out the next one.",
         ClientCommands::setReplies,
-        PLAIN);
+        DEFAULT_FLAGS);
     local.add(
         "CLIENT|NO-EVICT (ON | OFF)",
         3,
         "Makes the connection the last to be closed when memory runs out. It needs the privilege `operate`.",
         ClientCommands::setNoEvict,
-        OF_OTHERS);
+        ADMIN_FLAGS);
     local.add(
         "CLIENT|INFO",
         2,
         "Describes the connection.",
         (client, _) -> Reply.text(describe(client)),
-        PLAIN);
-    local.addWaiting(
+        DEFAULT_FLAGS);
+    local.addAsync(
         "CLIENT|LIST [TYPE (NORMAL | MASTER | REPLICA | PUBSUB)] [ID client-id [client-id ...]]",
         -2,
         "Describes the connections of this balancer.",
         this::list,
-        OF_OTHERS);
-    local.addWaiting(
+        ADMIN_FLAGS);
+    local.addAsync(
         "CLIENT|KILL [ip:port] [ID client-id] [TYPE (NORMAL | MASTER | REPLICA | PUBSUB)]"
             + " [USER username] [ADDR ip:port] [LADDR ip:port] [SKIPME (YES | NO)] [MAXAGE seconds]",
         -3,
         "Closes connections of this balancer.",
         this::kill,
-        OF_OTHERS);
-    local.addWaiting(
+        ADMIN_FLAGS);
+    local.addAsync(
         "CLIENT|UNBLOCK client-id [TIMEOUT | ERROR]",
         -3,
         "Ends the wait of a blocked connection of this balancer.",
         this::unblock,
-        OF_OTHERS);
+        ADMIN_FLAGS);
   }
 
-  static String clientName(ByteString word) {
-    return printable(word, "Client names");
+  static String clientName(ByteString arg) {
+    return requirePrintable(arg, "Client names");
   }
 
   /** Validates text that will become a field of a line of CLIENT LIST. */
-  private static String printable(ByteString word, String what) {
-    if (word.size() > MAX_NAME_BYTES) {
+  private static String requirePrintable(ByteString arg, String what) {
+    if (arg.size() > MAX_NAME_BYTES) {
       throw new CommandError(
           "ERR " + what + " cannot have more than " + MAX_NAME_BYTES + " bytes.");
     }
-    for (int i = 0; i < word.size(); i++) {
-      if (word.byteAt(i) < '!' || word.byteAt(i) > '~') {
+    for (int i = 0; i < arg.size(); i++) {
+      if (arg.byteAt(i) < '!' || arg.byteAt(i) > '~') {
         throw new CommandError(
             "ERR " + what + " cannot contain spaces, newlines or special characters.");
       }
     }
-    return word.toStringUtf8();
+    return arg.toStringUtf8();
   }
 
-  private static Reply setName(RedisClient client, List<ByteString> words) {
-    client.name = clientName(words.get(2));
+  private static Reply setName(RedisClient client, List<ByteString> args) {
+    client.name = clientName(args.get(2));
     return Reply.OK;
   }
 
-  private static Reply setInfo(RedisClient client, List<ByteString> words) {
-    switch (Arguments.keyword(words.get(2))) {
-      case "LIB-NAME" -> client.library = printable(words.get(3), "lib-name");
-      case "LIB-VER" -> client.libraryVersion = printable(words.get(3), "lib-ver");
-      default -> throw Errors.quoting("ERR Unrecognized option '", words.get(2), "'");
+  private static Reply setInfo(RedisClient client, List<ByteString> args) {
+    switch (Arguments.keyword(args.get(2))) {
+      case "LIB-NAME" -> client.library = requirePrintable(args.get(3), "lib-name");
+      case "LIB-VER" -> client.libraryVersion = requirePrintable(args.get(3), "lib-ver");
+      default -> throw Errors.quoting("ERR Unrecognized option '", args.get(2), "'");
     }
     return Reply.OK;
   }
 
-  private static Reply setReplies(RedisClient client, List<ByteString> words) {
-    switch (Arguments.keyword(words.get(2))) {
+  private static Reply setReplies(RedisClient client, List<ByteString> args) {
+    switch (Arguments.keyword(args.get(2))) {
       case "ON" -> client.setReplies(true);
       case "OFF" -> client.setReplies(false);
       case "SKIP" -> client.skipNextReply();
@@ -164,10 +164,10 @@ final class ClientCommands {
     return Reply.OK;
   }
 
-  private static Reply setNoEvict(RedisClient client, List<ByteString> words) {
-    boolean on = isOn(words.get(2));
+  private static Reply setNoEvict(RedisClient client, List<ByteString> args) {
+    boolean on = isOn(args.get(2));
     // NO-EVICT is privileged, because other users' connections would be closed instead.
-    if (on && !client.identity.has(Level.OPERATE)) {
+    if (on && !client.identity.hasPrivilege(Privilege.OPERATE)) {
       throw new CommandError(
           "NOPERM this user has no permissions to run the 'client|no-evict' command");
     }
@@ -175,8 +175,8 @@ final class ClientCommands {
     return Reply.OK;
   }
 
-  private Reply setNoTouch(RedisClient client, List<ByteString> words) {
-    boolean on = isOn(words.get(2));
+  private Reply setNoTouch(RedisClient client, List<ByteString> args) {
+    boolean on = isOn(args.get(2));
     if (on && clients.host().quotas().evictsAnyUnder(RedisKeys.ROOT)) {
       throw new CommandError("ERR a quota evicts keys here, and counts every read as a use");
     }
@@ -184,8 +184,8 @@ final class ClientCommands {
     return Reply.OK;
   }
 
-  private static boolean isOn(ByteString word) {
-    return switch (Arguments.keyword(word)) {
+  private static boolean isOn(ByteString arg) {
+    return switch (Arguments.keyword(arg)) {
       case "ON" -> true;
       case "OFF" -> false;
       default -> throw Errors.syntax();
@@ -214,7 +214,7 @@ final class ClientCommands {
         .add("fd=-1")
         .add("name=" + client.name)
         .add("age=" + TimeUnit.NANOSECONDS.toSeconds(now - client.connectedNanos))
-        .add("idle=" + TimeUnit.NANOSECONDS.toSeconds(now - client.usedNanos))
+        .add("idle=" + TimeUnit.NANOSECONDS.toSeconds(now - client.lastActiveNanos))
         .add("flags=" + (flags.isEmpty() ? "N" : flags))
         .add("db=" + client.session.database())
         .add("sub=" + subscriptions.channels())
@@ -234,22 +234,22 @@ final class ClientCommands {
         .toString();
   }
 
-  private CompletableFuture<Reply> list(RedisClient caller, List<ByteString> words) {
-    Predicate<RedisClient> wanted = _ -> true;
-    if (words.size() == 4 && Arguments.is(words.get(2), "TYPE")) {
-      wanted = ofType(words.get(3));
-    } else if (words.size() > 3 && Arguments.is(words.get(2), "ID")) {
+  private CompletableFuture<Reply> list(RedisClient caller, List<ByteString> args) {
+    Predicate<RedisClient> selector = _ -> true;
+    if (args.size() == 4 && Arguments.is(args.get(2), "TYPE")) {
+      selector = ofType(args.get(3));
+    } else if (args.size() > 3 && Arguments.is(args.get(2), "ID")) {
       Set<Long> ids = new HashSet<>();
-      for (ByteString id : words.subList(3, words.size())) {
+      for (ByteString id : args.subList(3, args.size())) {
         ids.add(Arguments.integer(id, "ERR Invalid client ID"));
       }
-      wanted = client -> ids.contains(client.id);
-    } else if (words.size() > 2) {
+      selector = client -> ids.contains(client.id);
+    } else if (args.size() > 2) {
       throw Errors.syntax();
     }
-    Predicate<RedisClient> listed = reachableBy(caller, Level.OBSERVE).and(wanted);
+    Predicate<RedisClient> listed = accessibleTo(caller, Privilege.OBSERVE).and(selector);
     return clients
-        .<String>ask(client -> listed.test(client) ? describe(client) : null)
+        .<String>collect(client -> listed.test(client) ? describe(client) : null)
         .thenApply(lines -> Reply.text(String.join("", lines)));
   }
 
@@ -259,13 +259,13 @@ final class ClientCommands {
    *
    * @param forOthers the privilege that is required for other users' connections
    */
-  private static Predicate<RedisClient> reachableBy(RedisClient caller, Level forOthers) {
-    boolean all = caller.identity.has(forOthers);
-    String login = caller.identity.login();
+  private static Predicate<RedisClient> accessibleTo(RedisClient caller, Privilege forOthers) {
+    boolean all = caller.identity.hasPrivilege(forOthers);
+    String login = caller.identity.principalName();
     boolean atSentinel = caller.port == PortKind.SENTINEL;
     return client ->
         (client.port == PortKind.SENTINEL) == atSentinel
-            && (all || Objects.equals(client.identity.login(), login));
+            && (all || Objects.equals(client.identity.principalName(), login));
   }
 
   private static Predicate<RedisClient> ofType(ByteString type) {
@@ -277,41 +277,41 @@ final class ClientCommands {
     };
   }
 
-  private CompletableFuture<Reply> unblock(RedisClient caller, List<ByteString> words) {
-    if (words.size() > 4) {
-      throw Errors.subcommandSyntax(words);
+  private CompletableFuture<Reply> unblock(RedisClient caller, List<ByteString> args) {
+    if (args.size() > 4) {
+      throw Errors.subcommandSyntax(args);
     }
-    String reason = words.size() == 4 ? Arguments.keyword(words.get(3)) : "TIMEOUT";
+    String reason = args.size() == 4 ? Arguments.keyword(args.get(3)) : "TIMEOUT";
     if (!reason.equals("TIMEOUT") && !reason.equals("ERROR")) {
       throw new CommandError("ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR");
     }
-    long id = Arguments.integer(words.get(2));
-    Predicate<RedisClient> reachable = reachableBy(caller, Level.OPERATE);
+    long id = Arguments.integer(args.get(2));
+    Predicate<RedisClient> reachable = accessibleTo(caller, Privilege.OPERATE);
     return clients
-        .<Boolean>ask(client ->
+        .<Boolean>collect(client ->
             client.id == id && reachable.test(client)
                 ? client.session.unblock(reason.equals("ERROR"))
                 : null)
         .thenApply(unblocked -> Reply.flag(unblocked.contains(true)));
   }
 
-  private CompletableFuture<Reply> kill(RedisClient caller, List<ByteString> words) {
-    if (words.size() > 3) {
-      return kill(caller, filter(caller, words)).thenApply(Reply::integer);
+  private CompletableFuture<Reply> kill(RedisClient caller, List<ByteString> args) {
+    if (args.size() > 3) {
+      return kill(caller, filter(caller, args)).thenApply(Reply::integer);
     }
-    String address = words.get(2).toStringUtf8();
+    String address = args.get(2).toStringUtf8();
     return kill(caller, client -> client.address().equals(address))
         .thenApply(killed -> killed == 0 ? Reply.error("ERR No such client") : Reply.OK);
   }
 
-  private Predicate<RedisClient> filter(RedisClient caller, List<ByteString> words) {
-    if (words.size() % 2 != 0) {
+  private Predicate<RedisClient> filter(RedisClient caller, List<ByteString> args) {
+    if (args.size() % 2 != 0) {
       throw Errors.syntax();
     }
     // As in Redis, the last occurrence of a repeated option wins.
     Map<String, Predicate<RedisClient>> filters = new HashMap<>();
     filters.put("SKIPME", client -> client != caller);
-    Options options = new Options(words, 2);
+    Options options = new Options(args, 2);
     while (options.hasNext()) {
       String option = options.keyword();
       filters.put(option, filter(caller, option, options.next()));
@@ -349,15 +349,15 @@ final class ClientCommands {
     };
   }
 
-  private CompletableFuture<Integer> kill(RedisClient caller, Predicate<RedisClient> wanted) {
+  private CompletableFuture<Integer> kill(RedisClient caller, Predicate<RedisClient> selector) {
     Permit permit = caller.identity.permit();
-    if (permit.audit().refuses()) {
+    if (permit.audit().mustRejectActions()) {
       throw new CommandError("TRYAGAIN the audit log cannot be written");
     }
-    Predicate<RedisClient> doomed = reachableBy(caller, Level.OPERATE).and(wanted);
+    Predicate<RedisClient> shouldKill = accessibleTo(caller, Privilege.OPERATE).and(selector);
     return clients
-        .<Boolean>ask(client -> {
-          if (!doomed.test(client)) {
+        .<Boolean>collect(client -> {
+          if (!shouldKill.test(client)) {
             return null;
           }
           if (client == caller) {
@@ -369,7 +369,9 @@ final class ClientCommands {
         })
         .thenApply(killed -> {
           if (!killed.isEmpty()) {
-            permit.audit().admin(permit.caller(), "redis client kill", "closed " + killed.size());
+            permit
+                .audit()
+                .logAdminAction(permit.caller(), "redis client kill", "closed " + killed.size());
           }
           return killed.size();
         });

@@ -12,18 +12,18 @@ interface ClientConnection extends SessionPeer {
   RedisClient client();
 
   /** Writes pending replies, and submits the commands that were waiting for them. */
-  void work();
+  void processPending();
 
   /** Retries admission control for the command that is waiting for capacity. */
-  void retry();
+  void retryAdmission();
 
   /** Enforces the connection's timeouts. This method is called once per second. */
-  void check();
+  void checkTimeouts();
 
   boolean isBlocked();
 
   /** Whether the connection has no unanswered command and no unsent reply. */
-  boolean isQuiet();
+  boolean isIdle();
 
   long memoryBytes();
 
@@ -32,9 +32,9 @@ interface ClientConnection extends SessionPeer {
    *
    * @param reason the reason to log, or null if the client has not exceeded any limit
    */
-  void finish(@Nullable CloseReason reason);
+  void drainAndClose(@Nullable CloseReason reason);
 
-  /** Like {@link #finish}, but also answers the next command with this error. */
+  /** Like {@link #drainAndClose}, but also answers the next command with this error. */
   void fail(Reply error, CloseReason reason);
 
   /** Closes the connection immediately, discarding unsent replies. */

@@ -2,18 +2,18 @@ package dev.flotilla.balancer.redis;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.access.AccessRules;
-import dev.flotilla.balancer.access.Level;
 import dev.flotilla.balancer.access.Permissions;
 import dev.flotilla.balancer.access.Principal;
-import dev.flotilla.balancer.gate.AuditTrail;
-import dev.flotilla.balancer.gate.Caller;
-import dev.flotilla.balancer.gate.Gate;
-import dev.flotilla.balancer.gate.Permit;
+import dev.flotilla.balancer.access.Privilege;
+import dev.flotilla.balancer.admission.AdmissionControl;
+import dev.flotilla.balancer.admission.AuditTrail;
+import dev.flotilla.balancer.admission.Caller;
+import dev.flotilla.balancer.admission.Permit;
 import dev.flotilla.balancer.http.CertificateCheck;
 import dev.flotilla.proto.admin.v1.MassDeletion;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.resp.Reply;
-import dev.flotilla.redis.view.KeyRights;
+import dev.flotilla.redis.view.KeyPermissions;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -41,8 +41,8 @@ final class ClientIdentity {
           "ERR AUTH <password> called without any password configured for the default user. Are you"
               + " sure your configuration is correct?");
 
-  private record GrantedKeys(Caller caller, Permissions granted, AuditTrail trail)
-      implements KeyRights {
+  private record CallerKeyPermissions(Caller caller, Permissions granted, AuditTrail trail)
+      implements KeyPermissions {
     @Override
     public String user() {
       Principal principal = caller.principal();
@@ -51,7 +51,7 @@ final class ClientIdentity {
 
     @Override
     public boolean audit(String command, List<ByteString> keys) {
-      return trail.operation(caller, auditName(command), keys);
+      return trail.logOperation(caller, auditName(command), keys);
     }
 
     @Override
@@ -61,12 +61,12 @@ final class ClientIdentity {
 
     @Override
     public boolean auditMassDeletion(String operation) {
-      return trail.massDeletion(caller, MassDeletion.newBuilder().setOperation(operation));
+      return trail.logMassDeletion(caller, MassDeletion.newBuilder().setOperation(operation));
     }
 
     @Override
     public boolean isAudited(boolean write) {
-      return trail.wants(write);
+      return trail.logsOperations(write);
     }
 
     @Override
@@ -90,23 +90,24 @@ final class ClientIdentity {
     }
   }
 
-  private final Gate gate;
-  private final GateShare share;
+  private final AdmissionControl admission;
+  private final ConnectionQuota quota;
   private final boolean allowsAnonymous;
   private boolean lacksCertificate;
   private volatile @Nullable Principal certificate;
   private volatile @Nullable Principal token;
 
-  ClientIdentity(Gate gate, GateShare share, boolean tls, boolean allowsAnonymous) {
+  ClientIdentity(
+      AdmissionControl admission, ConnectionQuota quota, boolean tls, boolean allowsAnonymous) {
     this.allowsAnonymous = allowsAnonymous;
-    this.gate = gate;
-    this.share = share;
+    this.admission = admission;
+    this.quota = quota;
     this.lacksCertificate = tls;
   }
 
   /** Reads the client certificate after the TLS handshake has completed. */
-  void inspect(@Nullable SSLSession session) {
-    lacksCertificate = !CertificateCheck.isCaller(session);
+  void readCertificate(@Nullable SSLSession session) {
+    lacksCertificate = !CertificateCheck.isAcceptedClient(session);
     certificate = CertificateCheck.principal(session);
   }
 
@@ -114,42 +115,42 @@ final class ClientIdentity {
   @SuppressWarnings("ReferenceEquality") // identity comparison is intended
   Permit permit() {
     Principal current = principal(rules());
-    if (current != share.permit().caller().principal()) {
-      share.handTo(current);
+    if (current != quota.permit().caller().principal()) {
+      quota.switchPrincipal(current);
     }
-    return share.permit();
+    return quota.permit();
   }
 
   /** The caller as of the last call of {@link #permit}. */
   Caller caller() {
-    return share.permit().caller();
+    return quota.permit().caller();
   }
 
   private AccessRules rules() {
-    return gate.access().rules();
+    return admission.access().rules();
   }
 
   boolean isAuthenticated() {
-    return has(Level.USER);
+    return hasPrivilege(Privilege.USER);
   }
 
   /** Whether the connection has logged in, or its port serves anonymous clients. */
-  boolean isAdmitted() {
+  boolean mayUsePort() {
     return allowsAnonymous || isAuthenticated();
   }
 
-  boolean has(Level level) {
-    return !(lacksCertificate && rules().isOpen()) && permit().permissions().includes(level);
+  boolean hasPrivilege(Privilege privilege) {
+    return !(lacksCertificate && rules().isOpen()) && permit().permissions().includes(privilege);
   }
 
   /** The error for a command of an unauthenticated connection. */
-  Reply refusal() {
+  Reply authError() {
     return rules().isOpen() ? NO_CERTIFICATE : NO_AUTH;
   }
 
   /** Whether the connection is unauthenticated, and a token would be enough. */
   boolean lacksToken() {
-    return !isAuthenticated() && refusal().equals(NO_AUTH);
+    return !isAuthenticated() && authError().equals(NO_AUTH);
   }
 
   private @Nullable Principal principal(AccessRules rules) {
@@ -161,10 +162,10 @@ final class ClientIdentity {
    * Returns the current key permissions. Any thread may call this, because Pub/Sub delivery and
    * blocked commands check permissions too.
    */
-  KeyRights rights() {
+  KeyPermissions keyPermissions() {
     AccessRules rules = rules();
-    Caller caller = caller().as(principal(rules));
-    return new GrantedKeys(caller, caller.permissions(rules), gate.audit());
+    Caller caller = caller().withPrincipal(principal(rules));
+    return new CallerKeyPermissions(caller, caller.permissions(rules), admission.audit());
   }
 
   /**
@@ -172,7 +173,7 @@ final class ClientIdentity {
    * result.
    */
   Predicate<KeyInterval> visibleSizes() {
-    return has(Level.OBSERVE) ? _ -> true : rights()::mayRead;
+    return hasPrivilege(Privilege.OBSERVE) ? _ -> true : keyPermissions()::mayRead;
   }
 
   static String auditName(String command) {
@@ -180,14 +181,14 @@ final class ClientIdentity {
   }
 
   String user() {
-    return Objects.requireNonNullElse(login(), DEFAULT_USER);
+    return Objects.requireNonNullElse(principalName(), DEFAULT_USER);
   }
 
   /**
    * Returns the user's name, or null if the connection is anonymous. Unlike {@link #user}, this
    * distinguishes an anonymous connection from a user named "default".
    */
-  @Nullable String login() {
+  @Nullable String principalName() {
     Principal principal = permit().caller().principal();
     return principal == null ? null : principal.user();
   }
@@ -196,8 +197,8 @@ final class ClientIdentity {
    * Returns a future that completes when the JWT signing keys that {@link #logIn} needs have been
    * fetched, or null if there is no need to wait.
    */
-  @Nullable CompletableFuture<Void> awaitKeys(ByteString password) {
-    return gate.access().awaitKeys(bearer(password));
+  @Nullable CompletableFuture<Void> awaitJwtKeys(ByteString password) {
+    return admission.access().awaitKeys(bearer(password));
   }
 
   /**
@@ -209,11 +210,12 @@ final class ClientIdentity {
   Reply logIn(@Nullable String user, ByteString password) {
     AccessRules rules = rules();
     if (rules.isOpen() && lacksCertificate) {
-      return refusal();
+      return authError();
     }
     boolean anyOwner = user == null || user.equals(DEFAULT_USER);
     Optional<Principal> owner =
-        gate.access()
+        admission
+            .access()
             .identify(rules, bearer(password))
             .filter(principal -> anyOwner || principal.user().equals(user));
     if (owner.isPresent()) {
@@ -225,7 +227,7 @@ final class ClientIdentity {
     if (rules.isOpen() && anyOwner) {
       return user == null ? NO_PASSWORD : Reply.OK; // like Redis without a password
     }
-    gate.audit().logInRefused(permit().caller(), "unknown token");
+    admission.audit().logFailedLogin(permit().caller(), "unknown token");
     return WRONG_PASSWORD;
   }
 

@@ -30,19 +30,19 @@ final class CloseNotifyDelay extends ByteToMessageDecoder {
   /** The size of an alert record from the JDK's TLS implementation, which pads its records. */
   private static final int PADDED_RECORD_BYTES = ALERT_RECORD_BYTES + 16;
 
-  private final BooleanSupplier owesReplies;
+  private final BooleanSupplier hasPendingReplies;
 
   /** The handler's context while a record is withheld, and null otherwise. */
-  private @Nullable ChannelHandlerContext holding;
+  private @Nullable ChannelHandlerContext withheldContext;
 
-  CloseNotifyDelay(BooleanSupplier owesReplies) {
+  CloseNotifyDelay(BooleanSupplier hasPendingReplies) {
 
-    this.owesReplies = owesReplies;
+    this.hasPendingReplies = hasPendingReplies;
   }
 
   @Override
   protected void decode(ChannelHandlerContext context, ByteBuf bytes, List<Object> records) {
-    holding = null;
+    withheldContext = null;
     int type = bytes.getUnsignedByte(bytes.readerIndex());
     if (type < FIRST_RECORD_TYPE || type > ENCRYPTED) {
       context.pipeline().remove(this); // not TLS, which the next handlers reject
@@ -50,8 +50,8 @@ final class CloseNotifyDelay extends ByteToMessageDecoder {
       int size = HEADER_BYTES + bytes.getUnsignedShort(bytes.readerIndex() + 3);
       boolean mayBeAlert =
           type == ENCRYPTED && (size == ALERT_RECORD_BYTES || size == PADDED_RECORD_BYTES);
-      if (mayBeAlert && size == bytes.readableBytes() && owesReplies.getAsBoolean()) {
-        holding = context;
+      if (mayBeAlert && size == bytes.readableBytes() && hasPendingReplies.getAsBoolean()) {
+        withheldContext = context;
       } else if (size <= bytes.readableBytes()) {
         records.add(bytes.readRetainedSlice(size));
       }
@@ -59,10 +59,10 @@ final class CloseNotifyDelay extends ByteToMessageDecoder {
   }
 
   /** Forwards the withheld record, if there is one and no more replies are pending. */
-  void lookAgain() {
-    ChannelHandlerContext context = holding;
-    if (context != null && !owesReplies.getAsBoolean()) {
-      holding = null;
+  void releaseIfDrained() {
+    ChannelHandlerContext context = withheldContext;
+    if (context != null && !hasPendingReplies.getAsBoolean()) {
+      withheldContext = null;
       context.executor().execute(() -> context.pipeline().fireChannelRead(Unpooled.EMPTY_BUFFER));
     }
   }

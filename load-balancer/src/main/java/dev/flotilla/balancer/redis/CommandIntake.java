@@ -1,8 +1,8 @@
 package dev.flotilla.balancer.redis;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.balancer.gate.Gate;
-import dev.flotilla.balancer.gate.RequestKind;
+import dev.flotilla.balancer.admission.AdmissionControl;
+import dev.flotilla.balancer.admission.RequestKind;
 import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.SessionAction;
@@ -22,17 +22,17 @@ import org.jspecify.annotations.Nullable;
  * use memory without a reservation).
  */
 final class CommandIntake {
-  private static final Reply NO_RULES =
+  private static final Reply RULES_NOT_LOADED =
       Reply.error("LOADING the balancer has not loaded the access rules yet");
   private static final Reply NO_MEMORY =
       Reply.error("TRYAGAIN the balancer has no memory for the command");
   static final String NO_MEMORY_FOR_REPLY = "the balancer has no memory for the reply";
-  private static final Reply NO_LIMIT =
+  private static final Reply VALUE_LIMIT_UNKNOWN =
       Reply.error("TRYAGAIN the balancer has not read the cluster's limit of a value yet");
   private static final Reply TOO_BUSY = Reply.error("TRYAGAIN too many operations are in flight");
 
   // The window of unanswered commands grows with each small reply, and shrinks with a large one.
-  private static final int FIRST_WINDOW = 16;
+  private static final int INITIAL_WINDOW = 16;
   private static final int MAX_WINDOW = 512;
   static final int WINDOW_BYTES = 4 << 20;
 
@@ -42,14 +42,14 @@ final class CommandIntake {
   private final ClientConnection connection;
   private final RedisClients clients;
   private final CommandService service;
-  private final GateShare share;
+  private final ConnectionQuota quota;
   private final ConnectionMemory memory;
   private final CommandReader reader;
 
   private final RedisClient client;
-  private boolean waitsForRoom;
-  private boolean heldPublish;
-  private int window = FIRST_WINDOW;
+  private boolean awaitsCapacity;
+  private boolean delayedPublish;
+  private int window = INITIAL_WINDOW;
   private long waitingSinceNanos;
 
   /** The time at which the wait began, or the connections that hold loans last made progress. */
@@ -64,19 +64,19 @@ final class CommandIntake {
   private long ticket;
 
   /** Whether the next command is the retry of a read whose reply was dropped for lack of memory. */
-  private boolean repeatsRead;
+  private boolean retriesRead;
 
   CommandIntake(
       RedisClient client,
       RedisClients clients,
       CommandService service,
-      GateShare share,
+      ConnectionQuota quota,
       ConnectionMemory memory,
       CommandReader reader) {
     this.connection = client.connection;
     this.clients = clients;
     this.service = service;
-    this.share = share;
+    this.quota = quota;
     this.memory = memory;
     this.reader = reader;
     this.client = client;
@@ -85,27 +85,27 @@ final class CommandIntake {
   /**
    * Submits as many commands as admission control allows, and returns whether it submitted any.
    *
-   * @param inTurn whether all connections that have waited longer have just been retried
+   * @param isNextInLine whether all connections that have waited longer have just been retried
    */
-  boolean take(boolean inTurn, long now) {
-    heldPublish = false;
-    int before = client.session.unanswered();
-    boolean hasRoom = true;
-    while (hasRoom && !reader.isEmpty() && mayTakeMore()) {
-      hasRoom = step(inTurn, now);
+  boolean submitAvailable(boolean isNextInLine, long now) {
+    delayedPublish = false;
+    int before = client.session.pendingCount();
+    boolean hasCapacity = true;
+    while (hasCapacity && !reader.isEmpty() && maySubmitMore()) {
+      hasCapacity = step(isNextInLine, now);
     }
-    setWaiting(!hasRoom, now);
-    return client.session.unanswered() > before;
+    setWaiting(!hasCapacity, now);
+    return client.session.pendingCount() > before;
   }
 
   /** Queues an error in place of a command that is dropped. */
   void reject(@Nullable PortCommand command, Reply error, boolean oversized, long now) {
     client.session.submit(
-        new ReceivedCommand(client, command, List.of(), 0, now).dropped(error, oversized));
+        new ReceivedCommand(client, command, List.of(), 0, now).markDropped(error, oversized));
   }
 
-  void answered(ReceivedCommand command, long replyBytes) {
-    memory.unansweredBytes -= command.heapBytes;
+  void onReply(ReceivedCommand command, long replyBytes) {
+    memory.queuedBytes -= command.heapBytes;
     window =
         Math.clamp(WINDOW_BYTES / Math.max(1, replyBytes), 1, Math.min(MAX_WINDOW, window + 1));
   }
@@ -113,9 +113,9 @@ final class CommandIntake {
   /**
    * Requeues a read whose reply was dropped for lack of memory. No later command may have arrived.
    */
-  void repeat(ReceivedCommand read) {
-    reader.putBack(new Decoded.Words(read.words, (int) read.heapBytes));
-    repeatsRead = true;
+  void retryRead(ReceivedCommand read) {
+    reader.putBack(new Decoded.Command(read.arguments, (int) read.heapBytes));
+    retriesRead = true;
   }
 
   /**
@@ -123,16 +123,16 @@ final class CommandIntake {
    * case a stall is not the client's fault.
    */
   boolean waitsForLoan(long now) {
-    return waitsForRoom && memory.needsLoan() && !hasTimedOut(now);
+    return awaitsCapacity && memory.needsLoan() && !hasTimedOut(now);
   }
 
-  boolean waitsForRoom() {
-    return waitsForRoom;
+  boolean awaitsCapacity() {
+    return awaitsCapacity;
   }
 
   void stop() {
     reader.clear();
-    memory.endRepeatedRead();
+    memory.endReadRetry();
     setWaiting(false, 0);
   }
 
@@ -140,61 +140,59 @@ final class CommandIntake {
    * Returns whether another command may be submitted. Unauthenticated connections run one command
    * at a time, because the next command's size limits depend on the outcome of AUTH.
    */
-  private boolean mayTakeMore() {
-    int unanswered = client.session.unanswered();
+  private boolean maySubmitMore() {
+    int unanswered = client.session.pendingCount();
     return unanswered == 0 || (unanswered < window && client.identity.isAuthenticated());
   }
 
   /** Decodes or submits the next command. Returns false if the connection must wait. */
-  private boolean step(boolean inTurn, long now) {
+  private boolean step(boolean isNextInLine, long now) {
     if (clients.isStarting()) {
       return false;
     }
     Decoded next = reader.peek();
-    if (next != null && !clients.hasRules()) {
+    if (next != null && !clients.hasAccessRules()) {
       return closeForLackOfRules(now);
     }
     switch (next) {
       case null -> {
-        if (reader.isInsideCommand() && !hasMemory(inTurn)) {
+        if (reader.isInsideCommand() && !hasMemory(isNextInLine)) {
           return awaitMemory(now);
         }
-        reader.decode(client.identity.isAuthenticated(), client.session.keptBytes(), now);
+        reader.decode(client.identity.isAuthenticated(), client.session.retainedBytes(), now);
         // Decoding part of a command ends the wait. A complete one still needs admission.
         if (reader.peek() == null) {
           setWaiting(false, now);
         }
       }
-      case Decoded.Words words -> {
-        return submit(words, inTurn, now);
+      case Decoded.Command decoded -> {
+        return submit(decoded, isNextInLine, now);
       }
       case Decoded.Oversized oversized -> {
-        if (!memory.tryHold() && !memory.needsLoan()) {
-          return giveUp(oversized.error(), now);
+        if (!memory.tryReserve() && !memory.needsLoan()) {
+          return rejectIfTimedOut(oversized.error(), now);
         }
         rejectOversized(oversized, now);
       }
-      case Decoded.Malformed malformed -> connection.fail(malformed.error(), CloseReason.NOT_REDIS);
-      case Decoded.HttpLine _ -> connection.close(CloseReason.NOT_REDIS);
+      case Decoded.Malformed malformed ->
+          connection.fail(malformed.error(), CloseReason.PROTOCOL_ERROR);
+      case Decoded.HttpLine _ -> connection.close(CloseReason.PROTOCOL_ERROR);
     }
     return true;
   }
 
   private void rejectOversized(Decoded.Oversized oversized, long now) {
-    List<ByteString> words = oversized.firstWords();
-    PortCommand command = words.isEmpty() ? null : service.find(words);
-    RedisLimit limit = oversized.byOneWord() ? RedisLimit.VALUE_SIZE : RedisLimit.MEMORY;
-    reportLimit(limit, command, words, oversized.error());
-    reader.take();
+    List<ByteString> args = oversized.firstArguments();
+    PortCommand command = args.isEmpty() ? null : service.find(args);
+    RedisLimit limit = oversized.argumentTooLong() ? RedisLimit.VALUE_SIZE : RedisLimit.MEMORY;
+    reportLimit(limit, command, args, oversized.error());
+    reader.consume();
     reject(command, oversized.error(), true, now);
   }
 
   void reportLimit(
-      RedisLimit limit,
-      @Nullable PortCommand command,
-      List<ByteString> words,
-      Reply.Failure error) {
-    List<ByteString> keys = command == null ? List.of() : command.spec.keys(words);
+      RedisLimit limit, @Nullable PortCommand command, List<ByteString> args, Reply.Failure error) {
+    List<ByteString> keys = command == null ? List.of() : command.spec.keys(args);
     ByteString key =
         keys.isEmpty()
             ? ByteString.EMPTY
@@ -203,45 +201,48 @@ final class CommandIntake {
     clients.metrics().limitExceeded(limit, name, key, error.text().toStringUtf8());
   }
 
-  private boolean submit(Decoded.Words words, boolean inTurn, long now) {
-    PortCommand command = service.find(words.words());
+  private boolean submit(Decoded.Command decoded, boolean isNextInLine, long now) {
+    PortCommand command = service.find(decoded.arguments());
     var _ = client.identity.permit(); // charges the current principal from here on
-    if ((repeatsRead && !memory.mayRepeatRead(inTurn)) || !hasMemory(inTurn)) {
+    if ((retriesRead && !memory.mayRetryRead(isNextInLine)) || !hasMemory(isNextInLine)) {
       return awaitMemory(now);
     }
-    InputLimits limits = clients.spare().inputLimits;
+    InputLimits limits = clients.overflow().inputLimits;
     if (command != null
-        && words.words().size() > limits.maxKeys()
-        && command.spec.keys(words.words()).size() > limits.maxKeys()) {
+        && decoded.arguments().size() > limits.maxKeys()
+        && command.spec.keys(decoded.arguments()).size() > limits.maxKeys()) {
       Reply.Failure error = Reply.error(limits.tooManyKeys("a command may have"));
-      rejectOversized(new Decoded.Oversized(error, words.words(), false), now);
+      rejectOversized(new Decoded.Oversized(error, decoded.arguments(), false), now);
       return true;
     }
-    if (command != null && awaitsValueLimit(command.spec, words.words())) {
-      return giveUp(NO_LIMIT, now);
+    if (command != null && awaitsValueLimit(command.spec, decoded.arguments())) {
+      return rejectIfTimedOut(VALUE_LIMIT_UNKNOWN, now);
     }
-    if (command != null && needsPlace(command.spec) && !share.countAs(RequestKind.OPERATION)) {
-      return giveUp(TOO_BUSY, now);
+    if (command != null
+        && countsAsOperation(command.spec)
+        && !quota.countAs(RequestKind.OPERATION)) {
+      return rejectIfTimedOut(TOO_BUSY, now);
     }
-    reader.take();
-    repeatsRead = false;
+    reader.consume();
+    retriesRead = false;
     setWaiting(false, now);
     ticket = client.session.queuedInMulti() < 0 ? 0 : ticket;
 
     // The memory of the queued MULTI and the watched keys is now charged to EXEC.
     boolean isExec = command != null && command.spec.action() == SessionAction.EXEC;
-    long bytes = words.heapBytes() + (isExec ? client.session.keptBytes() : 0);
-    ReceivedCommand received = new ReceivedCommand(client, command, words.words(), bytes, now);
-    memory.unansweredBytes += bytes;
+    long bytes = decoded.heapBytes() + (isExec ? client.session.retainedBytes() : 0);
+    ReceivedCommand received =
+        new ReceivedCommand(client, command, decoded.arguments(), bytes, now);
+    memory.queuedBytes += bytes;
     client.lastCommand = received.spec;
-    client.usedNanos = now;
+    client.lastActiveNanos = now;
     client.session.submit(received);
     boolean publishes = command != null && command.spec.action() == SessionAction.PUBLISH;
-    if (publishes && !heldPublish && clients.loops().size() > 1) {
+    if (publishes && !delayedPublish && clients.loops().size() > 1) {
       // Delays the PUBLISH until the other loops have read their sockets, because redis-py
       // publishes without waiting for the confirmation of another connection's SUBSCRIBE.
-      heldPublish = true;
-      client.loop.afterAllHaveRead(clients.loops(), client.session.hold(received));
+      delayedPublish = true;
+      client.loop.afterAllHaveRead(clients.loops(), client.session.pause(received));
     }
     return true;
   }
@@ -251,37 +252,39 @@ final class CommandIntake {
    * writes wait, because a short script can create a large value. Later only large writes wait, so
    * that clients keep working while the metadata group is unavailable.
    */
-  private boolean awaitsValueLimit(CommandSpec command, List<ByteString> words) {
-    Gate gate = clients.host().gate();
-    return !gate.knowsValueLimit()
+  private boolean awaitsValueLimit(CommandSpec command, List<ByteString> args) {
+    AdmissionControl admission = clients.host().admission();
+    return !admission.knowsValueLimit()
         && (command.mayWrite() || command.action() == SessionAction.PUBLISH)
-        && (clients.isNew()
-            || words.stream().mapToLong(ByteString::size).sum() > gate.certainValueBytes());
+        && (clients.isWithinStartupGrace()
+            || args.stream().mapToLong(ByteString::size).sum()
+                > admission.conservativeMaxValueBytes());
   }
 
   /** Whether the command counts against the limit of operations in flight. */
-  private boolean needsPlace(CommandSpec command) {
+  private boolean countsAsOperation(CommandSpec command) {
     return command.needsCluster()
         && !connection.isBlocked()
         && (!client.session.isRefusing() || command.action().changesSubscriptions());
   }
 
-  private boolean hasMemory(boolean inTurn) {
-    return memory.tryHold() || memory.mayBorrow(inTurn);
+  private boolean hasMemory(boolean isNextInLine) {
+    return memory.tryReserve() || memory.mayBorrow(isNextInLine);
   }
 
   /**
-   * Works like {@link #giveUp}, but restarts the timeout whenever the connections that hold loans
-   * make progress.
+   * Works like {@link #rejectIfTimedOut}, but restarts the timeout whenever the connections that
+   * hold loans make progress.
    */
   private boolean awaitMemory(long now) {
-    long progress = memory.progressOfOthers(repeatsRead);
+    long progress = memory.loanProgress(retriesRead);
     if ((progress != seenProgress || memory.isLargeInputPaused())
         && now - waitingSinceNanos < MAX_MEMORY_WAIT_NANOS) {
       seenProgress = progress;
       progressNanos = now;
     }
-    return giveUp(repeatsRead ? Reply.error("TRYAGAIN " + NO_MEMORY_FOR_REPLY) : NO_MEMORY, now);
+    return rejectIfTimedOut(
+        retriesRead ? Reply.error("TRYAGAIN " + NO_MEMORY_FOR_REPLY) : NO_MEMORY, now);
   }
 
   /**
@@ -297,9 +300,9 @@ final class CommandIntake {
     PortCommand command = nextCommand();
     if (command == null
         || (command.local == null && !command.spec.action().changesSubscriptions())) {
-      connection.fail(NO_RULES, CloseReason.NO_RULES);
-    } else if (hasWaitedInVain(now)) {
-      connection.finish(CloseReason.NO_RULES);
+      connection.fail(RULES_NOT_LOADED, CloseReason.ACCESS_RULES_NOT_LOADED);
+    } else if (hasTimedOutWhileIdle(now)) {
+      connection.drainAndClose(CloseReason.ACCESS_RULES_NOT_LOADED);
     } else {
       return false;
     }
@@ -307,46 +310,47 @@ final class CommandIntake {
   }
 
   /** Rejects the next command and returns true if its wait for admission has timed out. */
-  private boolean giveUp(Reply error, long now) {
-    if (!hasWaitedInVain(now)) {
+  private boolean rejectIfTimedOut(Reply error, long now) {
+    if (!hasTimedOutWhileIdle(now)) {
       return false;
     }
     PortCommand command = nextCommand();
     if (command != null && command.spec.action().changesSubscriptions()) {
-      connection.finish(CloseReason.NO_ROOM); // clients do not resubscribe after an error
+      connection.drainAndClose(
+          CloseReason.NO_CAPACITY); // clients do not resubscribe after an error
     } else if (!mayChangeConnection(command) && reader.dropCommand()) {
-      repeatsRead = false;
+      retriesRead = false;
       reject(command, error, false, now);
     } else {
-      connection.fail(error, CloseReason.NO_ROOM);
+      connection.fail(error, CloseReason.NO_CAPACITY);
     }
     return true;
   }
 
   /** Whether the wait has timed out, with no command or reply of this connection pending. */
-  private boolean hasWaitedInVain(long now) {
-    return waitsForRoom && hasTimedOut(now) && connection.isQuiet();
+  private boolean hasTimedOutWhileIdle(long now) {
+    return awaitsCapacity && hasTimedOut(now) && connection.isIdle();
   }
 
   private boolean hasTimedOut(long now) {
-    return now - progressNanos >= clients.host().gate().limits().maxTimeout().toNanos();
+    return now - progressNanos >= clients.host().admission().limits().maxTimeout().toNanos();
   }
 
   private @Nullable PortCommand nextCommand() {
-    List<ByteString> words = reader.commandWords();
-    return words.isEmpty() ? null : service.find(words);
+    List<ByteString> args = reader.commandArgs();
+    return args.isEmpty() ? null : service.find(args);
   }
 
   /** Whether dropping the next command could change the meaning of later ones. */
   private boolean mayChangeConnection(@Nullable PortCommand next) {
     return next == null
-        ? reader.peek() == null && reader.commandWords().isEmpty() // the name has not arrived yet
+        ? reader.peek() == null && reader.commandArgs().isEmpty() // the name has not arrived yet
         : next.spec.has(CommandFlag.CHANGES_CONNECTION);
   }
 
   private void setWaiting(boolean waits, long now) {
-    if (waits != waitsForRoom) {
-      waitsForRoom = waits;
+    if (waits != awaitsCapacity) {
+      awaitsCapacity = waits;
       waitingSinceNanos = now;
       progressNanos = now;
       ticket = waits && ticket == 0 ? client.loop.nextTicket() : ticket;

@@ -8,8 +8,8 @@ import static dev.flotilla.redis.command.CommandFlag.NO_AUTH;
 import static dev.flotilla.redis.command.CommandFlag.STALE;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.balancer.access.Level;
-import dev.flotilla.balancer.gate.Permit;
+import dev.flotilla.balancer.access.Privilege;
+import dev.flotilla.balancer.admission.Permit;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.CommandSpec;
@@ -65,27 +65,27 @@ final class CommandMonitors {
         FEEDS_CONNECTION);
   }
 
-  private static boolean mayWatch(RedisClient client) {
-    return client.identity.has(Level.OBSERVE)
+  private static boolean mayMonitor(RedisClient client) {
+    return client.identity.hasPrivilege(Privilege.OBSERVE)
         && client.identity.permit().permissions().mayRead(ALL_KEYS);
   }
 
   private synchronized Reply begin(RedisClient client) {
     Permit permit = client.identity.permit();
-    if (!mayWatch(client)) {
-      permit.audit().denied(permit.caller(), "redis monitor", List.of());
+    if (!mayMonitor(client)) {
+      permit.audit().logDenial(permit.caller(), "redis monitor", List.of());
       throw new CommandError(
           "NOPERM this user has no permissions to run the 'monitor' command; it needs the level"
               + " observe and the right to read redis/");
     }
-    if (permit.audit().refuses()) {
+    if (permit.audit().mustRejectActions()) {
       throw new CommandError("TRYAGAIN the audit log cannot be written");
     }
     if (client.endMonitor == null) {
       if (monitors.size() == MAX_MONITORS) {
         throw new CommandError("ERR this balancer has " + MAX_MONITORS + " monitors already");
       }
-      permit.audit().admin(permit.caller(), "redis monitor", "began");
+      permit.audit().logAdminAction(permit.caller(), "redis monitor", "began");
       Monitor monitor = new Monitor(client, new AtomicLong());
       monitors.add(monitor);
       client.endMonitor = () -> monitors.remove(monitor);
@@ -96,11 +96,11 @@ final class CommandMonitors {
   /**
    * Sends a command to all monitoring clients. As in Redis, administrative commands are omitted.
    */
-  void started(RedisClient sender, CommandSpec command, List<ByteString> words) {
+  void onCommandStart(RedisClient sender, CommandSpec command, List<ByteString> args) {
     if (monitors.isEmpty() || command.has(ADMIN)) {
       return;
     }
-    String line = line(sender, command, words);
+    String line = formatLine(sender, command, args);
     Reply reply = Reply.status(line);
     long bytes = line.length() + LINE_OVERHEAD_BYTES;
     for (Monitor monitor : monitors) {
@@ -119,9 +119,9 @@ final class CommandMonitors {
     if (!monitors.contains(monitor)) {
       return; // no line may follow the reply to RESET
     }
-    if (!mayWatch(client)) {
+    if (!mayMonitor(client)) {
 
-      client.connection.close(CloseReason.MONITOR_RIGHT_LOST);
+      client.connection.close(CloseReason.MONITOR_ACCESS_LOST);
     } else if (client.connection.unreadBytes() > MAX_UNREAD_BYTES) {
 
       client.connection.close(CloseReason.MONITOR_UNREAD);
@@ -131,42 +131,42 @@ final class CommandMonitors {
   }
 
   /** Formats a line such as {@code 1767225600.000001 [0 127.0.0.1:50312] "get" "a"}. */
-  private String line(RedisClient sender, CommandSpec command, List<ByteString> words) {
+  private String formatLine(RedisClient sender, CommandSpec command, List<ByteString> args) {
     Instant now = clock.instant();
     String micros = Integer.toString(1_000_000 + now.getNano() / 1_000).substring(1);
     StringBuilder line = new StringBuilder();
     line.append(now.getEpochSecond()).append('.').append(micros);
     line.append(" [").append(sender.session.database()).append(' ');
     line.append(sender.address()).append(']');
-    for (int i = 0; i < words.size(); i++) {
+    for (int i = 0; i < args.size(); i++) {
       if (line.length() > MAX_LINE_CHARS) {
-        return line + " \"... (" + (words.size() - i) + " more arguments)\"";
+        return line + " \"... (" + (args.size() - i) + " more arguments)\"";
       }
       line.append(" \"");
       if (i > 0 && command.has(NO_AUTH)) { // these commands may carry a password
         line.append("(redacted)");
       } else {
-        escape(words.get(i), line);
+        escape(args.get(i), line);
       }
       line.append('"');
     }
     return line.toString();
   }
 
-  private static void escape(ByteString word, StringBuilder line) {
-    for (int i = 0; i < Math.min(word.size(), MAX_ARGUMENT_BYTES); i++) {
-      byte next = word.byteAt(i);
-      int named = "\\\"\n\r\t\u0007\b".indexOf(next);
-      if (named >= 0) {
-        line.append('\\').append("\\\"nrtab".charAt(named));
+  private static void escape(ByteString arg, StringBuilder line) {
+    for (int i = 0; i < Math.min(arg.size(), MAX_ARGUMENT_BYTES); i++) {
+      byte next = arg.byteAt(i);
+      int escapeIndex = "\\\"\n\r\t\u0007\b".indexOf(next);
+      if (escapeIndex >= 0) {
+        line.append('\\').append("\\\"nrtab".charAt(escapeIndex));
       } else if (next >= ' ' && next <= '~') {
         line.append((char) next);
       } else {
         line.append("\\x").append(HexFormat.of().toHexDigits(next));
       }
     }
-    if (word.size() > MAX_ARGUMENT_BYTES) {
-      line.append("... (").append(word.size() - MAX_ARGUMENT_BYTES).append(" more bytes)");
+    if (arg.size() > MAX_ARGUMENT_BYTES) {
+      line.append("... (").append(arg.size() - MAX_ARGUMENT_BYTES).append(" more bytes)");
     }
   }
 }

@@ -24,7 +24,7 @@ final class CommandReader {
   private static final int MAX_BACKLOG_BYTES = 8 << 20;
 
   /** The approximate heap overhead of one buffer. */
-  private static final int BUFFER_BYTES = 128;
+  private static final int BUFFER_OVERHEAD_BYTES = 128;
 
   private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(10);
   private static final long NANOS_PER_BYTE = TimeUnit.SECONDS.toNanos(1) / (16 << 10);
@@ -53,7 +53,7 @@ final class CommandReader {
 
   void add(ByteBuf bytes) {
     receivedBytes += bytes.readableBytes();
-    bufferedBytes += bytes.capacity() + BUFFER_BYTES;
+    bufferedBytes += bytes.capacity() + BUFFER_OVERHEAD_BYTES;
     buffers.add(bytes);
   }
 
@@ -80,12 +80,12 @@ final class CommandReader {
 
   /** Returns the heap size of the current command. */
   long commandBytes() {
-    return next instanceof Decoded.Words words ? words.heapBytes() : decoder.heapBytes();
+    return next instanceof Decoded.Command decoded ? decoded.heapBytes() : decoder.heapBytes();
   }
 
   /** Returns the completely received arguments of the current command. */
-  List<ByteString> commandWords() {
-    return next instanceof Decoded.Words words ? words.words() : decoder.wordsSoFar();
+  List<ByteString> commandArgs() {
+    return next instanceof Decoded.Command decoded ? decoded.arguments() : decoder.argumentsSoFar();
   }
 
   long backlogBytes() {
@@ -96,45 +96,46 @@ final class CommandReader {
     return next;
   }
 
-  void take() {
+  void consume() {
     next = null;
   }
 
   /** Pushes a command back, so that it is returned next. The reader must be between commands. */
-  void putBack(Decoded.Words command) {
+  void putBack(Decoded.Command command) {
     next = command;
   }
 
   /**
    * Decodes up to the end of a command or of one buffer. The reader must not be empty.
    *
-   * @param keptBytes the memory that the session retains for a queued MULTI and watched keys
+   * @param retainedBytes the memory that the session retains for a queued MULTI and watched keys
    */
-  void decode(boolean authenticated, long keptBytes, long nowNanos) {
+  void decode(boolean authenticated, long retainedBytes, long nowNanos) {
     ByteBuffer bytes = unread == null ? buffers.element().nioBuffer() : unread;
     int before = bytes.remaining();
     if (!decoder.isInsideCommand()) {
       extendDeadline(nowNanos);
     }
     decoder.setAuthenticated(authenticated);
-    decoder.setKeptBytes(keptBytes);
+    decoder.setRetainedBytes(retainedBytes);
     next = decoder.next(bytes);
-    int taken = before - bytes.remaining();
+    int consumedBytes = before - bytes.remaining();
 
-    deadlineNanos += Math.min(taken * NANOS_PER_BYTE, nowNanos + GRACE_NANOS - deadlineNanos);
+    deadlineNanos +=
+        Math.min(consumedBytes * NANOS_PER_BYTE, nowNanos + GRACE_NANOS - deadlineNanos);
     unread = bytes.hasRemaining() ? bytes : null;
     if (unread == null) {
       ByteBuf used = buffers.remove();
-      bufferedBytes -= used.capacity() + BUFFER_BYTES;
+      bufferedBytes -= used.capacity() + BUFFER_OVERHEAD_BYTES;
       used.release();
     }
   }
 
   /** Discards the current command, and returns false if that is impossible. */
   boolean dropCommand() {
-    boolean whole = next != null;
+    boolean wasDecoded = next != null;
     next = null;
-    return whole || decoder.skipCommand();
+    return wasDecoded || decoder.skipCommand();
   }
 
   /**

@@ -47,7 +47,8 @@ final class CommandService {
     SlowLogCommands slowLog = new SlowLogCommands(host.load());
     slowLog.register(local);
     monitors.register(local);
-    MemoryInfo memory = new MemoryInfo(clients.hasLegacyInfo() ? List::of : host.quotas()::last);
+    MemoryInfo memory =
+        new MemoryInfo(clients.hasLegacyInfo() ? List::of : host.quotas()::statuses);
     new ServerSettings(host, clients, slowLog, this::engine, memory, port).register(local);
     new ServerInfo(host, clients, commands.values(), this::engine, memory, port).register(local);
     table = build(local);
@@ -62,9 +63,9 @@ final class CommandService {
                 clients.engineLoop(),
                 workers,
                 host.watches(),
-                clients::release),
-            host.gate()::certainValueBytes,
-            clients.spare().largeJobs.withQuotaRoom(host.quotas()::room),
+                clients::redisRelease),
+            host.admission()::conservativeMaxValueBytes,
+            clients.overflow().largeJobs.withRemainingQuota(host.quotas()::remainingBytes),
             clients.metrics());
     clients.loops().forEach(loop -> sessions.put(loop, engine.attach(loop, loop.cache)));
     clients.engineLoop().execute(engine.notifications()::refresh);
@@ -92,10 +93,10 @@ final class CommandService {
    * Runs the engine's periodic tasks. This method must be called once per second on the engine's
    * event loop.
    */
-  void refresh() {
+  void runPeriodicTasks() {
     engine.notifications().refresh();
     engine.reclaimFields();
-    engine.census().share(host.load().knowsOthers());
+    engine.subscriberCounter().publishCounts(host.load().hasOtherBalancers());
   }
 
   private RedisEngine engine() {
@@ -107,8 +108,8 @@ final class CommandService {
   }
 
   /** Looks up the command for these arguments, or returns null if it is unknown. */
-  @Nullable PortCommand find(List<ByteString> words) {
-    CommandSpec spec = table.find(words);
+  @Nullable PortCommand find(List<ByteString> args) {
+    CommandSpec spec = table.find(args);
     return spec == null ? null : commands.get(spec);
   }
 
@@ -123,40 +124,40 @@ final class CommandService {
    */
   @Nullable Reply admit(RedisClient client, ReceivedCommand received) {
     PortCommand command = Objects.requireNonNull(received.command);
-    Reply refusal = refusalOf(client, command, received.words);
-    received.admitted(command.spec, refusal != null);
+    Reply refusal = rejectionReason(client, command, received.arguments);
+    received.recordAdmission(command.spec, refusal != null);
     if (refusal == null) {
-      monitors.started(client, command.spec, received.words);
+      monitors.onCommandStart(client, command.spec, received.arguments);
     }
     return refusal;
   }
 
-  private @Nullable Reply refusalOf(
-      RedisClient client, PortCommand command, List<ByteString> words) {
+  private @Nullable Reply rejectionReason(
+      RedisClient client, PortCommand command, List<ByteString> args) {
     CommandSpec spec = command.spec;
     if (client.port == PortKind.SENTINEL) {
-      return SentinelCommands.refusal(client, spec, words);
+      return SentinelCommands.rejectionReason(client, spec, args);
     }
     if (!client.identity.isAuthenticated()) {
-      return spec.has(CommandFlag.NO_AUTH) ? null : client.identity.refusal();
+      return spec.has(CommandFlag.NO_AUTH) ? null : client.identity.authError();
     }
-    if (!host.hasLevel(spec.level())) {
-      return host.levelError(spec.level());
+    if (!host.hasFeatureLevel(spec.level())) {
+      return host.featureLevelError(spec.level());
     }
     if (!command.isOperation) {
       return null;
     }
     int database = client.session.database();
     Supplier<List<ByteString>> keys =
-        () -> spec.keys(words).stream().map(key -> RedisKeys.of(database, key)).toList();
+        () -> spec.keys(args).stream().map(key -> RedisKeys.of(database, key)).toList();
     var refused = client.identity.permit().countCommand(command.auditName, spec.mayWrite(), keys);
     return refused == null ? null : Reply.error("TRYAGAIN " + refused.message());
   }
 
-  CompletableFuture<Reply> runLocal(RedisClient client, CommandSpec spec, List<ByteString> words) {
+  CompletableFuture<Reply> runLocal(RedisClient client, CommandSpec spec, List<ByteString> args) {
     try {
       return Objects.requireNonNull(get(spec).local)
-          .run(client, words)
+          .run(client, args)
           .exceptionally(failure -> error(Objects.requireNonNullElse(failure.getCause(), failure)));
     } catch (RuntimeException e) {
       return CompletableFuture.completedFuture(error(e));

@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ConnectionCommands {
   private static final Reply PONG = Reply.status("PONG");
-  private static final CommandFlag[] OPENING = {
+  private static final CommandFlag[] HANDSHAKE_FLAGS = {
     NOSCRIPT, LOADING, STALE, FAST, NO_AUTH, CHANGES_CONNECTION
   };
 
@@ -49,7 +49,7 @@ final class ConnectionCommands {
         -1,
         KeyPositions.NONE,
         "Returns PONG, or the message.",
-        (_, words) -> ping(words),
+        (_, args) -> ping(args),
         FAST,
         NO_CLUSTER,
         SessionAction.PING);
@@ -58,7 +58,7 @@ final class ConnectionCommands {
         2,
         KeyPositions.NONE,
         "Returns the message.",
-        (_, words) -> Reply.bulk(words.get(1)),
+        (_, args) -> Reply.bulk(args.get(1)),
         LOADING,
         STALE,
         FAST,
@@ -98,18 +98,18 @@ final class ConnectionCommands {
 
   /** Adds the commands that the Sentinel port has too. */
   static void registerHandshake(LocalCommands local) {
-    local.addWaiting(
+    local.addAsync(
         "AUTH [username] password",
         -2,
         "Authenticates the connection, with a token as the password.",
         ConnectionCommands::auth,
-        OPENING);
-    local.addWaiting(
+        HANDSHAKE_FLAGS);
+    local.addAsync(
         "HELLO [protover [AUTH username password] [SETNAME clientname]]",
         -1,
         "Chooses RESP2 or RESP3, and describes the server.",
         ConnectionCommands::hello,
-        OPENING);
+        HANDSHAKE_FLAGS);
     local.add(
         "QUIT",
         -1,
@@ -137,11 +137,11 @@ final class ConnectionCommands {
         RUNS_WHILE_SUBSCRIBED);
   }
 
-  static Reply ping(List<ByteString> words) {
-    if (words.size() > 2) {
+  static Reply ping(List<ByteString> args) {
+    if (args.size() > 2) {
       throw Errors.arity("ping");
     }
-    return words.size() == 1 ? PONG : Reply.bulk(words.get(1));
+    return args.size() == 1 ? PONG : Reply.bulk(args.get(1));
   }
 
   private static Reply time(long millis) {
@@ -160,27 +160,27 @@ final class ConnectionCommands {
     return Reply.status("RESET");
   }
 
-  private static CompletableFuture<Reply> auth(RedisClient client, List<ByteString> words) {
-    if (words.size() > 3) {
+  private static CompletableFuture<Reply> auth(RedisClient client, List<ByteString> args) {
+    if (args.size() > 3) {
       throw Errors.syntax();
     }
-    String user = words.size() == 3 ? words.get(1).toStringUtf8() : null;
-    return logIn(client, new Login(user, words.getLast()));
+    String user = args.size() == 3 ? args.get(1).toStringUtf8() : null;
+    return logIn(client, new Login(user, args.getLast()));
   }
 
   private static CompletableFuture<Reply> logIn(RedisClient client, Login login) {
     ClientIdentity identity = client.identity;
-    CompletableFuture<Void> keys = identity.awaitKeys(login.password);
-    return keys == null
+    CompletableFuture<Void> jwtKeys = identity.awaitJwtKeys(login.password);
+    return jwtKeys == null
         ? CompletableFuture.completedFuture(identity.logIn(login.user, login.password))
-        : keys.thenApplyAsync(_ -> identity.logIn(login.user, login.password), client.loop);
+        : jwtKeys.thenApplyAsync(_ -> identity.logIn(login.user, login.password), client.loop);
   }
 
-  private static CompletableFuture<Reply> hello(RedisClient client, List<ByteString> words) {
-    RespVersion version = words.size() == 1 ? client.version : version(words.get(1));
+  private static CompletableFuture<Reply> hello(RedisClient client, List<ByteString> args) {
+    RespVersion version = args.size() == 1 ? client.version : version(args.get(1));
     Login login = null;
     String name = client.name;
-    Options options = new Options(words, 2);
+    Options options = new Options(args, 2);
     while (options.hasNext()) {
       if (options.take("AUTH", 2)) {
         login = new Login(options.next().toStringUtf8(), options.next());
@@ -194,25 +194,26 @@ final class ConnectionCommands {
     // An asynchronous login completes on the connection's event loop, so the rest of HELLO runs
     // there too.
     return (login == null ? CompletableFuture.completedFuture(Reply.OK) : logIn(client, login))
-        .thenApply(reply -> reply.equals(Reply.OK) ? greet(client, version, newName) : reply);
+        .thenApply(
+            reply -> reply.equals(Reply.OK) ? completeHello(client, version, newName) : reply);
   }
 
-  private static RespVersion version(ByteString word) {
-    long number = Arguments.integer(word, "ERR Protocol version is not an integer or out of range");
+  private static RespVersion version(ByteString arg) {
+    long number = Arguments.integer(arg, "ERR Protocol version is not an integer or out of range");
     if (number != 2 && number != 3) {
       throw new CommandError("NOPROTO unsupported protocol version");
     }
     return number == 2 ? RespVersion.RESP2 : RespVersion.RESP3;
   }
 
-  private static Reply greet(RedisClient client, RespVersion version, String name) {
-    if (!client.identity.isAdmitted()) {
+  private static Reply completeHello(RedisClient client, RespVersion version, String name) {
+    if (!client.identity.mayUsePort()) {
       return client.identity.lacksToken()
           ? Reply.error(
               "NOAUTH HELLO must be called with the client already authenticated, otherwise the"
                   + " HELLO AUTH <user> <pass> option can be used to authenticate the client and"
                   + " select the RESP protocol version at the same time")
-          : client.identity.refusal();
+          : client.identity.authError();
     }
     client.version = version;
     client.name = name;
@@ -222,7 +223,7 @@ final class ConnectionCommands {
             Reply.bulk("server"),
             Reply.bulk("redis"),
             Reply.bulk("version"),
-            Reply.bulk(client.release.get().text),
+            Reply.bulk(client.redisRelease.get().text),
             Reply.bulk("proto"),
             Reply.integer(version.number()),
             Reply.bulk("id"),

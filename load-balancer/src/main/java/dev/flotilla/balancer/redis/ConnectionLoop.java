@@ -52,7 +52,7 @@ final class ConnectionLoop implements IoLoop {
   final RollCalls cache;
 
   private final LongSupplier nanoTime;
-  private final Set<ClientConnection> all = new LinkedHashSet<>();
+  private final Set<ClientConnection> connections = new LinkedHashSet<>();
 
   /** The connections that wait for admission, ordered by their queue tickets. */
   private final Map<Long, ClientConnection> waiting = new TreeMap<>();
@@ -63,44 +63,44 @@ final class ConnectionLoop implements IoLoop {
    * The connections to process at the end of this iteration, so that one socket write carries many
    * replies.
    */
-  private List<ClientConnection> due = new ArrayList<>();
+  private List<ClientConnection> scheduled = new ArrayList<>();
 
   private List<Runnable> afterOthersRead = new ArrayList<>();
-  private boolean awaitsOthers;
+  private boolean awaitsOtherLoops;
   private boolean polling;
 
-  ConnectionLoop(CacheLoop own, LongSupplier nanoTime) {
+  ConnectionLoop(CacheLoop cacheLoop, LongSupplier nanoTime) {
     this.nanoTime = nanoTime;
-    this.eventLoop = own.loop();
-    this.cache = own.cache();
+    this.eventLoop = cacheLoop.loop();
+    this.cache = cacheLoop.cache();
   }
 
-  void checkIsCurrent() {
+  void checkInEventLoop() {
     if (!eventLoop.inEventLoop()) {
       throw new IllegalStateException("a connection is used outside its event loop");
     }
   }
 
   void add(ClientConnection connection) {
-    all.add(connection);
+    connections.add(connection);
   }
 
   void remove(ClientConnection connection) {
-    all.remove(connection);
+    connections.remove(connection);
   }
 
-  /** Schedules {@link ClientConnection#work} to run after the currently queued tasks. */
-  void workSoon(ClientConnection connection) {
-    if (due.isEmpty()) {
-      execute(this::workDue);
+  /** Schedules {@link ClientConnection#processPending} to run after the currently queued tasks. */
+  void scheduleProcessing(ClientConnection connection) {
+    if (scheduled.isEmpty()) {
+      execute(this::processScheduled);
     }
-    due.add(connection);
+    scheduled.add(connection);
   }
 
-  private void workDue() {
-    List<ClientConnection> now = due;
-    due = new ArrayList<>(now.size());
-    now.forEach(connection -> guarded(connection, ClientConnection::work));
+  private void processScheduled() {
+    List<ClientConnection> batch = scheduled;
+    scheduled = new ArrayList<>(batch.size());
+    batch.forEach(connection -> runIsolated(connection, ClientConnection::processPending));
   }
 
   @Override
@@ -125,11 +125,11 @@ final class ConnectionLoop implements IoLoop {
     if (!waits) {
       waiting.remove(ticket);
     } else if (waiting.put(ticket, connection) == null) {
-      pollSoon();
+      schedulePoll();
     }
   }
 
-  private void pollSoon() {
+  private void schedulePoll() {
     if (!polling && !waiting.isEmpty() && !eventLoop.isShuttingDown()) {
       polling = true;
       long nanos = Math.max(POLL_NANOS, POLL_NANOS_PER_CONNECTION * waiting.size());
@@ -139,9 +139,9 @@ final class ConnectionLoop implements IoLoop {
 
   private void poll() {
     List.copyOf(waiting.values())
-        .forEach(connection -> guarded(connection, ClientConnection::retry));
+        .forEach(connection -> runIsolated(connection, ClientConnection::retryAdmission));
     polling = false;
-    pollSoon();
+    schedulePoll();
   }
 
   /**
@@ -150,17 +150,17 @@ final class ConnectionLoop implements IoLoop {
    */
   void afterAllHaveRead(List<ConnectionLoop> loops, Runnable task) {
     afterOthersRead.add(task);
-    if (!awaitsOthers) {
-      awaitOthers(loops);
+    if (!awaitsOtherLoops) {
+      awaitOtherLoops(loops);
     }
   }
 
-  private void awaitOthers(List<ConnectionLoop> loops) {
+  private void awaitOtherLoops(List<ConnectionLoop> loops) {
     List<Runnable> tasks = afterOthersRead;
     afterOthersRead = new ArrayList<>();
-    awaitsOthers = !tasks.isEmpty();
-    if (awaitsOthers) {
-      tasks.addFirst(() -> awaitOthers(loops));
+    awaitsOtherLoops = !tasks.isEmpty();
+    if (awaitsOtherLoops) {
+      tasks.addFirst(() -> awaitOtherLoops(loops));
       var reads = loops.stream().filter(loop -> loop != this).map(ConnectionLoop::nextRead);
       var _ =
           CompletableFuture.allOf(reads.toArray(CompletableFuture[]::new))
@@ -172,7 +172,7 @@ final class ConnectionLoop implements IoLoop {
    * Runs an action, and closes the connection if it throws, so that other connections are not
    * affected.
    */
-  private static void guarded(ClientConnection connection, Consumer<ClientConnection> action) {
+  private static void runIsolated(ClientConnection connection, Consumer<ClientConnection> action) {
     try {
       action.accept(connection);
     } catch (RuntimeException e) {
@@ -214,7 +214,7 @@ final class ConnectionLoop implements IoLoop {
     CompletableFuture<Void> done = new CompletableFuture<>();
     Runnable task =
         () -> {
-          List.copyOf(all).forEach(connection -> guarded(connection, action));
+          List.copyOf(connections).forEach(connection -> runIsolated(connection, action));
           done.complete(null);
         };
     return Network.execute(eventLoop, task) ? done : CompletableFuture.allOf();

@@ -1,13 +1,14 @@
 package dev.flotilla.balancer.redis;
 
-import dev.flotilla.balancer.gate.Gate;
+import dev.flotilla.balancer.admission.AdmissionControl;
 import dev.flotilla.net.Network;
 
 /**
  * Accounts for a Redis connection's memory, which is normally reserved with admission control. If
  * that fails, the connection may take a <i>loan</i>: one of a few balancer-wide permits to finish
  * receiving a command, or to keep a large reply, without a reservation. Any remaining excess is an
- * <i>overdraft</i>. {@link SpareMemory} closes connections if the total overdraft grows too large.
+ * <i>overdraft</i>. {@link OverflowMemory} closes connections if the total overdraft grows too
+ * large.
  */
 final class ConnectionMemory {
   /**
@@ -17,28 +18,29 @@ final class ConnectionMemory {
   private static final int HEADROOM_BYTES = 8 << 20;
 
   /** The memory of the commands in the session's queue. */
-  long unansweredBytes;
+  long queuedBytes;
 
   private final RedisClient client;
-  private final GateShare share;
-  private final SpareMemory spare;
+  private final ConnectionQuota quota;
+  private final OverflowMemory overflow;
   private final CommandReader reader;
   private final MemoryLoans.Loan smallInput;
   private final MemoryLoans.Loan largeInput;
   private final MemoryLoans.Loan largeReply;
-  private final MemoryLoans.Loan repeatedRead;
+  private final MemoryLoans.Loan readRetry;
   private long overdraftBytes;
   private long receivedAtLastCheck;
 
-  ConnectionMemory(RedisClient client, GateShare share, SpareMemory spare, CommandReader reader) {
+  ConnectionMemory(
+      RedisClient client, ConnectionQuota quota, OverflowMemory overflow, CommandReader reader) {
     this.client = client;
-    this.share = share;
-    this.spare = spare;
+    this.quota = quota;
+    this.overflow = overflow;
     this.reader = reader;
-    this.smallInput = spare.smallInputs.newLoan();
-    this.largeInput = spare.largeInput.newLoan();
-    this.largeReply = spare.largeReply.newLoan();
-    this.repeatedRead = spare.repeatedRead.newLoan();
+    this.smallInput = overflow.smallInputs.newLoan();
+    this.largeInput = overflow.largeInput.newLoan();
+    this.largeReply = overflow.largeReply.newLoan();
+    this.readRetry = overflow.readRetry.newLoan();
   }
 
   long usedBytes() {
@@ -46,34 +48,34 @@ final class ConnectionMemory {
   }
 
   private long inputBytes() {
-    return unfinishedBytes() + unansweredBytes;
+    return unfinishedBytes() + queuedBytes;
   }
 
   /**
    * Returns the memory of the incomplete command and MULTI, which only further input can release.
    */
   private long unfinishedBytes() {
-    return reader.commandBytes() + client.session.keptBytes();
+    return reader.commandBytes() + client.session.retainedBytes();
   }
 
-  private long unlentBytes() {
+  private long bytesWithoutLoan() {
     return usedBytes() - smallInput.bytes() - largeInput.bytes() - largeReply.bytes();
   }
 
   private boolean hasLargeInput() {
-    return unfinishedBytes() > SpareMemory.SMALL_LOAN_BYTES;
+    return unfinishedBytes() > OverflowMemory.SMALL_LOAN_BYTES;
   }
 
   /**
    * Tries to reserve the memory in use. Commands count twice, because a partly received command
    * still grows, and a running one is copied when it is forwarded.
    */
-  boolean tryHold() {
-    long bytes = usedBytes() + reader.commandBytes() + unansweredBytes;
+  boolean tryReserve() {
+    long bytes = usedBytes() + reader.commandBytes() + queuedBytes;
     // A value of about a megabyte may use half of the headroom, so that it does not wait for much
     // larger commands.
     int headroom = bytes <= HEADROOM_BYTES / 2 ? HEADROOM_BYTES / 2 : HEADROOM_BYTES;
-    return share.tryHold(bytes, hasLargeInput() ? headroom : 0);
+    return quota.tryResize(bytes, hasLargeInput() ? headroom : 0);
   }
 
   /**
@@ -81,16 +83,16 @@ final class ConnectionMemory {
    * progress. A client may write a whole MULTI before it reads the first QUEUED.
    */
   boolean needsLoan() {
-    return unansweredBytes + client.connection.unreadBytes() <= unfinishedBytes() / 3;
+    return queuedBytes + client.connection.unreadBytes() <= unfinishedBytes() / 3;
   }
 
   /**
    * Returns whether the connection may continue receiving a command or MULTI on a loan, and
    * acquires one if necessary.
    *
-   * @param inTurn whether all connections that have waited longer have just been retried
+   * @param isNextInLine whether all connections that have waited longer have just been retried
    */
-  boolean mayBorrow(boolean inTurn) {
+  boolean mayBorrow(boolean isNextInLine) {
     if (!needsLoan()) {
       return false;
     }
@@ -98,33 +100,34 @@ final class ConnectionMemory {
       return !isLargeInputPaused();
     }
     MemoryLoans.Loan loan = hasLargeInput() ? largeInput : smallInput;
-    return loan.isHeld() || (inTurn && loan.tryAcquire());
+    return loan.isHeld() || (isNextInLine && loan.tryAcquire());
   }
 
   /** Returns whether a read whose reply was dropped for lack of memory may be retried now. */
-  boolean mayRepeatRead(boolean inTurn) {
-    return (repeatedRead.isHeld() || (inTurn && repeatedRead.tryAcquire()))
-        && spare.largeReply.lentBytes() == 0;
+  boolean mayRetryRead(boolean isNextInLine) {
+    return (readRetry.isHeld() || (isNextInLine && readRetry.tryAcquire()))
+        && overflow.largeReply.lentBytes() == 0;
   }
 
-  void endRepeatedRead() {
-    repeatedRead.release();
+  void endReadRetry() {
+    readRetry.release();
   }
 
   /**
    * Tries to cover the reply that was just added by a reservation, an overdraft or a loan. If this
-   * fails and the reply is kept anyway, {@link #settle} closes connections.
+   * fails and the reply is kept anyway, {@link #updateReservation} closes connections.
    */
-  boolean tryKeepReply(long bytes, boolean isRepeatable) {
+  boolean tryKeepReply(long bytes, boolean isRetryable) {
     resizeLoans();
-    if (tryHold() || spare.hasRoom(unlentBytes() - share.heldBytes() - overdraftBytes)) {
+    if (tryReserve()
+        || overflow.hasCapacity(bytesWithoutLoan() - quota.heldBytes() - overdraftBytes)) {
       return true;
     }
-    long lent = spare.largeReply.lentBytes();
-    boolean inTurn =
-        lent == largeReply.bytes() && (repeatedRead.isHeld() || spare.repeatedRead.isAvailable());
-    if ((isRepeatable && !inTurn)
-        || lent + bytes > spare.maxReplyBytes()
+    long lent = overflow.largeReply.lentBytes();
+    boolean isNextInLine =
+        lent == largeReply.bytes() && (readRetry.isHeld() || overflow.readRetry.isAvailable());
+    if ((isRetryable && !isNextInLine)
+        || lent + bytes > overflow.maxReplyBytes()
         || !largeReply.tryAcquire()) {
       return false;
     }
@@ -136,11 +139,11 @@ final class ConnectionMemory {
    * Returns a counter that increases while the holders of the loans that this connection may be
    * waiting for make progress.
    */
-  long progressOfOthers(boolean repeatsRead) {
-    if (repeatsRead) {
-      return spare.largeReply.progress() + spare.repeatedRead.progress();
+  long loanProgress(boolean retriesRead) {
+    if (retriesRead) {
+      return overflow.largeReply.progress() + overflow.readRetry.progress();
     }
-    return spare.largeInput.progress() + (hasLargeInput() ? 0 : spare.smallInputs.progress());
+    return overflow.largeInput.progress() + (hasLargeInput() ? 0 : overflow.smallInputs.progress());
   }
 
   /**
@@ -148,7 +151,7 @@ final class ConnectionMemory {
    * finishes. Those have their own timeouts.
    */
   boolean isLargeInputPaused() {
-    return client.session.pausesInput(spare.largeInput.lentBytes());
+    return client.session.shouldPauseInput(overflow.largeInput.lentBytes());
   }
 
   /**
@@ -156,15 +159,15 @@ final class ConnectionMemory {
    * method must be called once per second.
    */
   void reportProgress() {
-    boolean isBusy = !client.connection.isQuiet() && !client.connection.isBlocked();
+    boolean isBusy = !client.connection.isIdle() && !client.connection.isBlocked();
     if (isBusy || reader.receivedBytes() != receivedAtLastCheck) {
-      largeInput.noteProgress();
-      largeReply.noteProgress();
-      repeatedRead.noteProgress();
+      largeInput.recordProgress();
+      largeReply.recordProgress();
+      readRetry.recordProgress();
     }
     receivedAtLastCheck = reader.receivedBytes();
     if (smallInput.isHeld() || largeInput.isHeld()) {
-      settle(); // an idle connection returns its loan once a reservation is possible
+      updateReservation(); // an idle connection returns its loan once a reservation is possible
     }
   }
 
@@ -174,16 +177,16 @@ final class ConnectionMemory {
 
   private void resizeLoans() {
     long input = inputBytes();
-    if (input <= SpareMemory.SMALL_LOAN_BYTES) {
+    if (input <= OverflowMemory.SMALL_LOAN_BYTES) {
       largeInput.release();
     }
     if (input == 0 || largeInput.isHeld()) {
       smallInput.release();
     }
     largeInput.resize(input);
-    smallInput.resize(Math.min(input, SpareMemory.SMALL_LOAN_BYTES));
+    smallInput.resize(Math.min(input, OverflowMemory.SMALL_LOAN_BYTES));
     largeReply.resize(Math.min(largeReply.bytes(), client.connection.unreadBytes()));
-    if (largeReply.bytes() <= Gate.SMALL_BYTES) {
+    if (largeReply.bytes() <= AdmissionControl.SMALL_BYTES) {
       largeReply.release();
     }
   }
@@ -195,38 +198,39 @@ final class ConnectionMemory {
   }
 
   /** Adjusts the reservation to the current use. An excess may close this or other connections. */
-  void settle() {
+  void updateReservation() {
     long overdraft = 0;
-    if (tryHold()) {
+    if (tryReserve()) {
       releaseLoans();
     } else {
       resizeLoans();
-      if (unlentBytes() < usedBytes()) {
+      if (bytesWithoutLoan() < usedBytes()) {
         // releases the reservation for bytes that loans cover
-        var _ = share.tryHold(unlentBytes(), 0);
+        var _ = quota.tryResize(bytesWithoutLoan(), 0);
       }
-      overdraft = Math.max(0, unlentBytes() - share.heldBytes());
+      overdraft = Math.max(0, bytesWithoutLoan() - quota.heldBytes());
     }
-    client.session.holdLargeMemory(largeInput.bytes(), largeReply.bytes());
+    client.session.setLargeMemoryUsage(largeInput.bytes(), largeReply.bytes());
     if (overdraft != overdraftBytes) {
       overdraftBytes = overdraft;
-      spare.setOverdraft(this, overdraft);
+      overflow.setOverdraft(this, overdraft);
     }
   }
 
-  boolean isSpared() {
+  boolean isNoEvict() {
     return client.noEvict;
   }
 
   void evict() {
-    Network.execute(client.loop.eventLoop, () -> client.connection.close(CloseReason.OVERDRAFT));
+    Network.execute(
+        client.loop.eventLoop, () -> client.connection.close(CloseReason.REPLY_MEMORY_EXHAUSTED));
   }
 
   void close() {
     releaseLoans();
-    client.session.holdLargeMemory(0, 0);
-    repeatedRead.release();
-    spare.setOverdraft(this, 0);
-    share.close();
+    client.session.setLargeMemoryUsage(0, 0);
+    readRetry.release();
+    overflow.setOverdraft(this, 0);
+    quota.close();
   }
 }

@@ -23,18 +23,18 @@ final class LocalCommands {
    * may throw a {@code CommandError}.
    */
   @FunctionalInterface
-  interface Waiting {
-    CompletableFuture<Reply> run(RedisClient client, List<ByteString> words);
+  interface AsyncHandler {
+    CompletableFuture<Reply> run(RedisClient client, List<ByteString> args);
   }
 
-  /** A handler like {@link Waiting} that returns its reply synchronously. */
+  /** A handler like {@link AsyncHandler} that returns its reply synchronously. */
   @FunctionalInterface
-  interface Immediate {
-    Reply run(RedisClient client, List<ByteString> words);
+  interface SyncHandler {
+    Reply run(RedisClient client, List<ByteString> args);
   }
 
   private final CommandTable.Builder table;
-  private final Map<CommandSpec, Waiting> byRow = new IdentityHashMap<>();
+  private final Map<CommandSpec, AsyncHandler> handlers = new IdentityHashMap<>();
 
   LocalCommands(CommandTable.Builder table) {
     this.table = table;
@@ -45,25 +45,25 @@ final class LocalCommands {
   }
 
   /** Registers a synchronous command. See {@link CommandTable.Builder#add} for the parameters. */
-  void add(String usage, int arity, String summary, Immediate command, CommandTrait... traits) {
-    addWaiting(
+  void add(String usage, int arity, String summary, SyncHandler command, CommandTrait... traits) {
+    addAsync(
         usage,
         arity,
         summary,
-        (client, words) -> CompletableFuture.completedFuture(command.run(client, words)),
+        (client, args) -> CompletableFuture.completedFuture(command.run(client, args)),
         traits);
   }
 
-  void addWaiting(
-      String usage, int arity, String summary, Waiting command, CommandTrait... traits) {
+  void addAsync(
+      String usage, int arity, String summary, AsyncHandler command, CommandTrait... traits) {
     CommandTrait[] all = Arrays.copyOf(traits, traits.length + 1, CommandTrait[].class);
     all[traits.length] = CommandTrait.NO_CLUSTER;
     table.add(usage, arity, KeyPositions.NONE, summary, null, all);
-    byRow.put(table.last(), command);
+    handlers.put(table.last(), command);
   }
 
   /** Returns the command's handler, or null if it is not a local command. */
-  @Nullable Waiting find(CommandSpec command) {
-    return byRow.get(command);
+  @Nullable AsyncHandler find(CommandSpec command) {
+    return handlers.get(command);
   }
 }

@@ -62,7 +62,7 @@ final class MemoryLoans {
       }
     }
 
-    void noteProgress() {
+    void recordProgress() {
       if (held) {
         progress.incrementAndGet();
       }
@@ -71,7 +71,7 @@ final class MemoryLoans {
     void release() {
       if (held) {
         resize(0);
-        noteProgress();
+        recordProgress();
         held = false;
         free.release();
       }

@@ -1,8 +1,8 @@
 package dev.flotilla.balancer.redis;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.balancer.access.Level;
-import dev.flotilla.balancer.gate.Permit;
+import dev.flotilla.balancer.access.Privilege;
+import dev.flotilla.balancer.admission.Permit;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.redis.pubsub.EventFlags;
@@ -30,31 +30,33 @@ final class NotificationConfig {
   static CompletableFuture<Reply> set(
       RedisClients clients, NotificationSetting setting, RedisClient client, ByteString value) {
     RedisHost host = clients.host();
-    EventFlags wanted = EventFlags.parse(value.toStringUtf8());
-    if (wanted == null) {
+    EventFlags requested = EventFlags.parse(value.toStringUtf8());
+    if (requested == null) {
       throw failure(
           value.toStringUtf8().contains("m")
               ? "Flotilla sends no events for reads, so leave out the letter 'm'"
               : "Invalid event class character. Use 'Ag$lshzxeKEtdn'.");
     }
-    boolean hasLevel = host.hasLevel(Levels.V0_5);
-    boolean mayChange = client.identity.has(Level.OPERATE);
-    if (setting.is(wanted) || (!(hasLevel && mayChange) && setting.covers(wanted))) {
+    boolean isSupported = host.hasFeatureLevel(Levels.V0_5);
+    boolean mayChange = client.identity.hasPrivilege(Privilege.OPERATE);
+    if (setting.isSetTo(requested) || (!(isSupported && mayChange) && setting.covers(requested))) {
       return CompletableFuture.completedFuture(Reply.OK);
     }
-    if (!hasLevel) {
-      return CompletableFuture.completedFuture(host.levelError(Levels.V0_5));
+    if (!isSupported) {
+      return CompletableFuture.completedFuture(host.featureLevelError(Levels.V0_5));
     }
     Permit permit = client.identity.permit();
     if (!mayChange) {
-      client.connection.denied(NotificationSetting.KEY, true);
+      client.connection.onDenied(NotificationSetting.KEY, true);
       throw failure("it is '" + setting.text() + "', and a change needs the privilege operate");
     }
-    if (permit.audit().refuses()) {
+    if (permit.audit().mustRejectActions()) {
       throw new CommandError("TRYAGAIN the audit log cannot be written");
     }
-    permit.audit().admin(permit.caller(), "redis config set", NAME + " " + wanted.text());
-    return CompletableFuture.completedFuture(wanted)
+    permit
+        .audit()
+        .logAdminAction(permit.caller(), "redis config set", NAME + " " + requested.text());
+    return CompletableFuture.completedFuture(requested)
         .thenComposeAsync(setting::change, clients.engineLoop())
         .thenApply(answer ->
             answer instanceof KvAnswer.Failed failed ? EngineErrors.of(failed) : Reply.OK);

@@ -15,7 +15,7 @@ final class PortCommand {
   final CommandSpec spec;
 
   /** The handler of a command that the connection runs itself, or null for a data command. */
-  final LocalCommands.@Nullable Waiting local;
+  final LocalCommands.@Nullable AsyncHandler local;
 
   /**
    * Whether the command is rate-limited and audited. This applies to the commands of a transaction,
@@ -35,9 +35,9 @@ final class PortCommand {
   final LongAdder calls = new LongAdder();
   final LongAdder failedCalls = new LongAdder();
   final LongAdder rejectedCalls = new LongAdder();
-  final LongAdder nanos = new LongAdder();
+  final LongAdder totalNanos = new LongAdder();
 
-  PortCommand(CommandSpec spec, LocalCommands.@Nullable Waiting local) {
+  PortCommand(CommandSpec spec, LocalCommands.@Nullable AsyncHandler local) {
     this.spec = spec;
     this.local = local;
     this.isOperation = spec.needsCluster() && spec.action() != SessionAction.EXEC;
@@ -47,11 +47,11 @@ final class PortCommand {
     this.auditName = ClientIdentity.auditName(spec.name());
   }
 
-  void forgetCalls() {
+  void resetStatistics() {
     latencies.clear();
     calls.reset();
     failedCalls.reset();
     rejectedCalls.reset();
-    nanos.reset();
+    totalNanos.reset();
   }
 }

@@ -2,13 +2,13 @@ package dev.flotilla.balancer.redis;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.access.Principal;
-import dev.flotilla.balancer.gate.Caller;
+import dev.flotilla.balancer.admission.Caller;
 import dev.flotilla.balancer.load.CallerProtocol;
 import dev.flotilla.balancer.load.OperationOutcome;
 import dev.flotilla.balancer.load.OperationRecord;
 import dev.flotilla.balancer.load.TimeSpent;
-import dev.flotilla.client.routing.PartTimer;
-import dev.flotilla.client.routing.TimePart;
+import dev.flotilla.client.routing.LatencyPhase;
+import dev.flotilla.client.routing.PhaseTimer;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.KeyPositions;
 import dev.flotilla.redis.lane.JobResult;
@@ -41,7 +41,7 @@ final class ReceivedCommand extends PendingCommand implements OperationRecord {
   final @Nullable PortCommand command;
 
   final long heapBytes;
-  final long sinceNanos;
+  final long receivedNanos;
 
   /**
    * The caller, or null before admission. It is captured that late because earlier commands may
@@ -50,7 +50,7 @@ final class ReceivedCommand extends PendingCommand implements OperationRecord {
   private @Nullable Caller caller;
 
   private ByteString keyPrefix = ByteString.EMPTY;
-  private boolean refusedByGate;
+  private boolean admissionRefused;
 
   /**
    * The command's keys, or null if they are a regular range of the arguments, which avoids
@@ -58,7 +58,7 @@ final class ReceivedCommand extends PendingCommand implements OperationRecord {
    */
   private @Nullable List<ByteString> keys = List.of();
 
-  private boolean repeatsKeys;
+  private boolean keysAlreadyCounted;
   private int keyCount;
 
   private final RedisClient client;
@@ -66,31 +66,31 @@ final class ReceivedCommand extends PendingCommand implements OperationRecord {
   private long sentBytes;
   private long endNanos;
   private long nanos;
-  private boolean wasBehind;
+  private boolean wasMostlyQueued;
 
   ReceivedCommand(
       RedisClient client,
       @Nullable PortCommand command,
-      List<ByteString> words,
+      List<ByteString> args,
       long heapBytes,
-      long sinceNanos) {
-    super(command == null ? null : command.spec, words);
+      long receivedNanos) {
+    super(command == null ? null : command.spec, args);
     this.client = client;
     this.command = command;
     this.heapBytes = heapBytes;
-    this.sinceNanos = sinceNanos;
+    this.receivedNanos = receivedNanos;
   }
 
   /** Records the caller, the keys and the decision of admission control. */
-  void admitted(CommandSpec spec, boolean refused) {
+  void recordAdmission(CommandSpec spec, boolean refused) {
     caller = client.identity.caller();
     keyPrefix = RedisKeys.prefix(client.session.database());
-    refusedByGate = refused;
+    admissionRefused = refused;
     if (spec.keyPositions() instanceof KeyPositions.Range range) {
       keys = null;
-      keyCount = range.count(words.size());
+      keyCount = range.count(arguments.size());
     } else {
-      keys = spec.keys(words);
+      keys = spec.keys(arguments);
       keyCount = keys.size();
     }
   }
@@ -100,25 +100,26 @@ final class ReceivedCommand extends PendingCommand implements OperationRecord {
    *
    * @param storedKeys the keys, including their database prefix
    */
-  void repeat(List<ByteString> storedKeys) {
+  void setMultiKeys(List<ByteString> storedKeys) {
     keyPrefix = ByteString.EMPTY;
     keys = storedKeys;
     keyCount = storedKeys.size();
-    repeatsKeys = true;
+    keysAlreadyCounted = true;
   }
 
   /**
    * Records the reply and the latency.
    *
-   * @param behind whether the command spent most of its time waiting for the connection's earlier
-   *     commands
+   * @param mostlyQueued whether the command spent most of its time waiting for the connection's
+   *     earlier commands
    */
-  void answered(Reply sent, long bytes, long tookNanos, long nowNanos, boolean behind) {
+  void recordReply(
+      Reply sent, long bytes, long durationNanos, long nowNanos, boolean mostlyQueued) {
     reply = sent;
     sentBytes = bytes;
-    nanos = tookNanos;
+    nanos = durationNanos;
     endNanos = nowNanos;
-    wasBehind = behind;
+    wasMostlyQueued = mostlyQueued;
   }
 
   private Caller caller() {
@@ -162,8 +163,8 @@ final class ReceivedCommand extends PendingCommand implements OperationRecord {
   }
 
   @Override
-  public int arguments() {
-    return words.size();
+  public int argumentCount() {
+    return arguments.size();
   }
 
   /**
@@ -172,10 +173,10 @@ final class ReceivedCommand extends PendingCommand implements OperationRecord {
    */
   @Override
   public @Nullable String script() {
-    if (command == null || !command.runsScript || caller == null || refusedByGate) {
+    if (command == null || !command.runsScript || caller == null || admissionRefused) {
       return null;
     }
-    ByteString first = words.get(1);
+    ByteString first = arguments.get(1);
     return first.size() <= 64 && SCRIPT_NAME.matcher(first.toStringUtf8()).matches()
         ? first.toStringUtf8()
         : digest(first);
@@ -207,7 +208,7 @@ final class ReceivedCommand extends PendingCommand implements OperationRecord {
       return keys.get(index);
     }
     var range = (KeyPositions.Range) Objects.requireNonNull(command).spec.keyPositions();
-    return words.get(range.first() + index * range.step());
+    return arguments.get(range.first() + index * range.step());
   }
 
   @Override
@@ -216,15 +217,15 @@ final class ReceivedCommand extends PendingCommand implements OperationRecord {
   }
 
   @Override
-  public boolean repeatsKeys() {
-    return repeatsKeys;
+  public boolean keysAlreadyCounted() {
+    return keysAlreadyCounted;
   }
 
   @Override
   public long receivedBytes() {
     long bytes = 0;
-    for (int i = 0; i < words.size(); i++) {
-      bytes += words.get(i).size();
+    for (int i = 0; i < arguments.size(); i++) {
+      bytes += arguments.get(i).size();
     }
     return bytes;
   }
@@ -239,8 +240,8 @@ final class ReceivedCommand extends PendingCommand implements OperationRecord {
     if (!(reply instanceof Reply.Failure failure)) {
       return OperationOutcome.OK;
     }
-    boolean ofCluster = commandOutcome().isRefusal() || failure.text().startsWith(TIMEOUT);
-    return ofCluster && !refusedByGate ? OperationOutcome.FAILED : OperationOutcome.REJECTED;
+    boolean isServerFault = commandOutcome().isRefusal() || failure.text().startsWith(TIMEOUT);
+    return isServerFault && !admissionRefused ? OperationOutcome.FAILED : OperationOutcome.REJECTED;
   }
 
   /**
@@ -257,9 +258,9 @@ final class ReceivedCommand extends PendingCommand implements OperationRecord {
     while (end < Math.min(text.size(), MAX_CODE_LENGTH) && text.byteAt(end) != ' ') {
       end++;
     }
-    boolean invented =
+    boolean isScriptDefined =
         command != null && command.runsScript && outcome() != OperationOutcome.FAILED;
-    return invented ? "ERR" : text.substring(0, end).toStringUtf8();
+    return isScriptDefined ? "ERR" : text.substring(0, end).toStringUtf8();
   }
 
   @Override
@@ -275,9 +276,10 @@ final class ReceivedCommand extends PendingCommand implements OperationRecord {
   @Override
   public TimeSpent timeSpent() {
     JobResult result = result();
-    PartTimer timer = result == null ? null : result.timer();
+    PhaseTimer timer = result == null ? null : result.timer();
     return timer != null
         ? TimeSpent.of(timer, nanos, endNanos)
-        : TimeSpent.allIn(wasBehind ? TimePart.QUEUED : TimePart.READING, nanos);
+        : TimeSpent.ofSinglePhase(
+            wasMostlyQueued ? LatencyPhase.QUEUED : LatencyPhase.READING, nanos);
   }
 }

@@ -27,7 +27,7 @@ final class RedisClient {
   final RedisSession session;
   final PortKind port;
   final long connectedNanos;
-  final Supplier<RedisRelease> release;
+  final Supplier<RedisRelease> redisRelease;
 
   // Set by CLIENT SETNAME and CLIENT SETINFO, and empty until then.
   String name = "";
@@ -42,7 +42,7 @@ final class RedisClient {
   RespVersion version = RespVersion.RESP2;
   boolean noTouch;
   boolean quitsAfterReply;
-  long usedNanos;
+  long lastActiveNanos;
   @Nullable CommandSpec lastCommand;
 
   /** The action that ends MONITOR mode, or null if the client is not in that mode. */
@@ -66,23 +66,24 @@ final class RedisClient {
     this.channel = channel;
     this.identity = identity;
     this.session =
-        new RedisSession(sessions, connection, identity::rights, port == PortKind.STALE_READS);
+        new RedisSession(
+            sessions, connection, identity::keyPermissions, port == PortKind.STALE_READS);
     this.port = port;
-    this.release = sessions.environment().release();
+    this.redisRelease = sessions.environment().release();
     this.connectedNanos = sessions.environment().nanoTime();
-    this.usedNanos = connectedNanos;
+    this.lastActiveNanos = connectedNanos;
   }
 
   /** The remote address, as in {@code 127.0.0.1:50312}. */
   String address() {
-    return text(channel.remoteAddress());
+    return formatAddress(channel.remoteAddress());
   }
 
   String localAddress() {
-    return text(channel.localAddress());
+    return formatAddress(channel.localAddress());
   }
 
-  private static String text(@Nullable SocketAddress address) {
+  private static String formatAddress(@Nullable SocketAddress address) {
     return address instanceof InetSocketAddress ip ? NetUtil.toSocketAddressString(ip) : "?";
   }
 
@@ -97,10 +98,10 @@ final class RedisClient {
   }
 
   /** Counts a reply, and returns false if CLIENT REPLY suppresses it. */
-  boolean wants(Reply reply) {
-    boolean wanted = (!repliesOff && repliesToSkip == 0) || reply instanceof Reply.Push;
+  boolean shouldSend(Reply reply) {
+    boolean send = (!repliesOff && repliesToSkip == 0) || reply instanceof Reply.Push;
     repliesToSkip = Math.max(0, repliesToSkip - 1);
-    return wanted;
+    return send;
   }
 
   SentinelSubscriptions sentinelSubscriptions() {

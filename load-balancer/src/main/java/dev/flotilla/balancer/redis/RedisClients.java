@@ -1,7 +1,7 @@
 package dev.flotilla.balancer.redis;
 
+import dev.flotilla.balancer.admission.AdmissionLimits;
 import dev.flotilla.balancer.cache.CacheLoop;
-import dev.flotilla.balancer.gate.GateLimits;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.redis.resp.RedisRelease;
 import io.netty.buffer.Unpooled;
@@ -48,7 +48,7 @@ final class RedisClients {
   private final RedisHost host;
   private final List<ConnectionLoop> loops;
   private final RedisMetrics metrics;
-  private final SpareMemory spare;
+  private final OverflowMemory overflow;
   private final long startNanos;
   private final AtomicLong lastId = new AtomicLong();
   private final AtomicInteger closedSinceCheck = new AtomicInteger();
@@ -69,7 +69,7 @@ final class RedisClients {
     this.loops = caches.stream().map(cache -> new ConnectionLoop(cache, host::nanoTime)).toList();
 
     this.metrics = metrics;
-    this.spare = new SpareMemory(host.gate().limits());
+    this.overflow = new OverflowMemory(host.admission().limits());
     this.startNanos = host.nanoTime();
   }
 
@@ -89,8 +89,8 @@ final class RedisClients {
     return metrics;
   }
 
-  SpareMemory spare() {
-    return spare;
+  OverflowMemory overflow() {
+    return overflow;
   }
 
   int maxConnections() {
@@ -98,7 +98,7 @@ final class RedisClients {
   }
 
   /** Returns the Redis version that is reported to clients. Any thread may call this method. */
-  RedisRelease release() {
+  RedisRelease redisRelease() {
     return hasLegacyInfo()
         ? RedisRelease.V7_2
         : RedisRelease.atLevel(host.router().layout().level());
@@ -121,15 +121,15 @@ final class RedisClients {
    * or for a feature level (the cluster-wide version) that supports Redis.
    */
   boolean isStarting() {
-    return !(host.hasLevel(Levels.V0_4) && hasRules()) && isNew();
+    return !(host.hasFeatureLevel(Levels.V0_4) && hasAccessRules()) && isWithinStartupGrace();
   }
 
-  boolean isNew() {
-    return uptimeNanos() < host.gate().limits().maxTimeout().toNanos();
+  boolean isWithinStartupGrace() {
+    return uptimeNanos() < host.admission().limits().maxTimeout().toNanos();
   }
 
-  boolean hasRules() {
-    return host.gate().access().rules().isKnown();
+  boolean hasAccessRules() {
+    return host.admission().access().rules().isLoaded();
   }
 
   static String hostOf(Channel channel) {
@@ -142,25 +142,25 @@ final class RedisClients {
   boolean admit(Channel channel, PortKind port) {
     String address = hostOf(channel);
     int anonymous = isAnonymous(port) ? 1 : 0;
-    if (!tryCount(address, anonymous)) {
-      noteClosed(CloseReason.TOO_MANY_CONNECTIONS, address);
+    if (!tryRegister(address, anonymous)) {
+      recordClosed(CloseReason.TOO_MANY_CONNECTIONS, address);
       channel
           .writeAndFlush(Unpooled.wrappedBuffer(TOO_MANY))
           .addListener(ChannelFutureListener.CLOSE);
       return false;
     }
     metrics.accepted.increment();
-    channel.closeFuture().addListener(_ -> uncount(address, anonymous));
+    channel.closeFuture().addListener(_ -> unregister(address, anonymous));
     return true;
   }
 
-  private boolean tryCount(String address, int anonymous) {
-    int share = Math.max(1, maxConnections() / GateLimits.CALLER_SHARE);
+  private boolean tryRegister(String address, int anonymous) {
+    int maxPerAddress = Math.max(1, maxConnections() / AdmissionLimits.CALLER_SHARE);
     synchronized (countByAddress) {
-      boolean overShare =
-          countByAddress.getOrDefault(address, 0) >= share
-              && !options.either().proxies().contains(address);
-      if (overShare
+      boolean exceedsAddressLimit =
+          countByAddress.getOrDefault(address, 0) >= maxPerAddress
+              && !options.common().proxies().contains(address);
+      if (exceedsAddressLimit
           || anonymousCount + anonymous > maxConnections() / 2
           || metrics.connections.get() >= maxConnections()) {
         return false;
@@ -172,7 +172,7 @@ final class RedisClients {
     }
   }
 
-  private void uncount(String address, int anonymous) {
+  private void unregister(String address, int anonymous) {
     synchronized (countByAddress) {
       metrics.connections.decrementAndGet();
       anonymousCount -= anonymous;
@@ -181,7 +181,7 @@ final class RedisClients {
   }
 
   /** Counts and logs a connection that the port closes. */
-  void noteClosed(CloseReason reason, String remote) {
+  void recordClosed(CloseReason reason, String remote) {
     metrics.dropped(reason.kind).increment();
     if (closedSinceCheck.incrementAndGet() <= MAX_LOG_LINES_PER_CHECK) {
       log.warn(
@@ -204,16 +204,16 @@ final class RedisClients {
    * Applies a function to each client on the client's event loop, and returns the non-null results
    * ordered by client id.
    */
-  <T> CompletableFuture<List<T>> ask(Function<RedisClient, @Nullable T> question) {
-    Map<Long, T> answers = new ConcurrentSkipListMap<>();
+  <T> CompletableFuture<List<T>> collect(Function<RedisClient, @Nullable T> function) {
+    Map<Long, T> results = new ConcurrentSkipListMap<>();
     return forEach(
             connection -> {
-              T answer = question.apply(connection.client());
-              if (answer != null) {
-                answers.put(connection.client().id, answer);
+              T result = function.apply(connection.client());
+              if (result != null) {
+                results.put(connection.client().id, result);
               }
             })
-        .thenApply(_ -> List.copyOf(answers.values()));
+        .thenApply(_ -> List.copyOf(results.values()));
   }
 
   CompletableFuture<Void> forEach(Consumer<ClientConnection> action) {
@@ -222,12 +222,12 @@ final class RedisClients {
   }
 
   /** Enforces the timeouts of all connections. */
-  CompletableFuture<Void> check() {
+  CompletableFuture<Void> checkTimeouts() {
     int unlogged = closedSinceCheck.getAndSet(0) - MAX_LOG_LINES_PER_CHECK;
     if (unlogged > 0) {
       log.warn("event=redis-connection-closed more={}", unlogged);
     }
-    return forEach(ClientConnection::check);
+    return forEach(ClientConnection::checkTimeouts);
   }
 
   boolean isStopping() {
@@ -237,8 +237,8 @@ final class RedisClients {
   /** Begins a graceful shutdown. Call it on the engine loop. */
   void stop() {
     stopping = true;
-    var _ = forEach(ClientConnection::retry);
-    Runnable finishAll = () -> forEach(connection -> connection.finish(null));
+    var _ = forEach(ClientConnection::retryAdmission);
+    Runnable finishAll = () -> forEach(connection -> connection.drainAndClose(null));
     var _ = engineLoop().eventLoop.schedule(finishAll, STOP_GRACE_NANOS, TimeUnit.NANOSECONDS);
   }
 

@@ -1,9 +1,9 @@
 package dev.flotilla.balancer.redis;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.balancer.gate.Gate;
-import dev.flotilla.balancer.gate.Permit;
-import dev.flotilla.balancer.gate.RequestKind;
+import dev.flotilla.balancer.admission.AdmissionControl;
+import dev.flotilla.balancer.admission.Permit;
+import dev.flotilla.balancer.admission.RequestKind;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.pubsub.Subscriber;
 import dev.flotilla.redis.resp.Reply;
@@ -45,7 +45,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
   private static final long UNREAD_NANOS = TimeUnit.SECONDS.toNanos(60);
 
   /** The shorter timeout while unread replies take much memory, or delay the next command. */
-  private static final long COSTLY_UNREAD_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final long SHORT_UNREAD_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private static final long LOGIN_NANOS = TimeUnit.SECONDS.toNanos(30);
   private static final long LINGER_NANOS = TimeUnit.SECONDS.toNanos(2);
@@ -63,10 +63,10 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
   }
 
   private enum Input {
-    SILENT,
-    FLOWING,
+    NOT_STARTED,
+    RECEIVING,
     /** The client may have sent bytes that will never be read. */
-    CUT_OFF,
+    TRUNCATED,
     ENDED
   }
 
@@ -81,27 +81,27 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
   private final Channel channel;
   private final RedisClients clients;
   private final CommandService service;
-  private final CommandRecords records;
-  private final GateShare share;
+  private final RedisCommandRecorder recorder;
+  private final ConnectionQuota quota;
   private final RedisClient client;
   private final CommandReader reader;
   private final ReplyWriter writer;
   private final ConnectionMemory memory;
   private final CommandIntake intake;
-  private final RefusedPipeline refused;
+  private final RefusedPipeline refusedPipeline;
   private final @Nullable CloseNotifyDelay closeNotify;
   private State state = State.OPEN;
-  private Input input = Input.SILENT;
+  private Input input = Input.NOT_STARTED;
   private Wait wait = Wait.NONE;
 
   /** The reason why the server is closing the connection, or null. */
-  private @Nullable CloseReason closedFor;
+  private @Nullable CloseReason closeReason;
 
-  private boolean workIsDue;
+  private boolean isScheduled;
   private long discardedBytes;
 
   /** Whether more input had already arrived when the latest reply became ready. */
-  private boolean wasAheadOfReply;
+  private boolean hadMoreInput;
 
   /** When the connection was last seen authenticated, or began to linger. */
   private long graceSinceNanos;
@@ -113,25 +113,26 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
       CommandService service,
       boolean tls,
       PortKind port) {
-    Gate gate = clients.host().gate();
+    AdmissionControl admission = clients.host().admission();
     this.channel = channel;
     this.clients = clients;
     this.service = service;
-    this.share = new GateShare(gate, RedisClients.hostOf(channel));
-    this.reader = new CommandReader(clients.spare().inputLimits);
-    this.writer = new ReplyWriter(channel, clients, this::workSoon);
-    this.refused = new RefusedPipeline(channel.eventLoop(), reader, this::workSoon);
-    this.closeNotify = tls ? new CloseNotifyDelay(this::owesReplies) : null;
+    this.quota = new ConnectionQuota(admission, RedisClients.hostOf(channel));
+    this.reader = new CommandReader(clients.overflow().inputLimits);
+    this.writer = new ReplyWriter(channel, clients, this::scheduleProcessing);
+    this.refusedPipeline =
+        new RefusedPipeline(channel.eventLoop(), reader, this::scheduleProcessing);
+    this.closeNotify = tls ? new CloseNotifyDelay(this::hasPendingReplies) : null;
     if (closeNotify != null) {
       channel.pipeline().addFirst(closeNotify);
     }
     this.graceSinceNanos = now();
-    this.records = new CommandRecords(gate.recorder(), clients.metrics(), now());
-    ClientIdentity identity = new ClientIdentity(gate, share, tls, clients.isAnonymous(port));
+    this.recorder = new RedisCommandRecorder(admission.recorder(), clients.metrics(), now());
+    ClientIdentity identity = new ClientIdentity(admission, quota, tls, clients.isAnonymous(port));
     SessionContext sessions = service.sessionsOn(loop);
     this.client = new RedisClient(clients.nextId(), this, loop, channel, identity, sessions, port);
-    this.memory = new ConnectionMemory(client, share, clients.spare(), reader);
-    this.intake = new CommandIntake(client, clients, service, share, memory, reader);
+    this.memory = new ConnectionMemory(client, quota, clients.overflow(), reader);
+    this.intake = new CommandIntake(client, clients, service, quota, memory, reader);
     loop.add(this);
   }
 
@@ -151,13 +152,13 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
   }
 
   @Override
-  public boolean isQuiet() {
-    return client.session.unanswered() == 0 && writer.isEmpty();
+  public boolean isIdle() {
+    return client.session.pendingCount() == 0 && writer.isEmpty();
   }
 
   /** Whether the connection has more to send without any further input. */
-  private boolean owesReplies() {
-    return !isBlocked() && (!reader.isEmpty() || (!isQuiet() && reader.isBetweenCommands()));
+  private boolean hasPendingReplies() {
+    return !isBlocked() && (!reader.isEmpty() || (!isIdle() && reader.isBetweenCommands()));
   }
 
   private long now() {
@@ -171,22 +172,22 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
     ByteBuf bytes = (ByteBuf) message;
     clients.metrics().receivedBytes.add(bytes.readableBytes());
     if (state != State.OPEN) {
-      cutOff();
+      markInputTruncated();
       discardedBytes += bytes.readableBytes();
       bytes.release();
-      if (closedFor != null && discardedBytes > MAX_DISCARDED_BYTES) {
+      if (closeReason != null && discardedBytes > MAX_DISCARDED_BYTES) {
         close(null);
       }
       return;
     }
     reader.add(bytes);
-    if (input == Input.SILENT) {
-      input = Input.FLOWING;
+    if (input == Input.NOT_STARTED) {
+      input = Input.RECEIVING;
       if (TlsDetector.isPlainText(channel)) {
         fail(Reply.error("ERR this port speaks TLS"), CloseReason.NO_TLS);
         return;
       }
-      client.identity.inspect(TlsDetector.session(channel));
+      client.identity.readCertificate(TlsDetector.session(channel));
     }
     advance(false);
   }
@@ -226,48 +227,47 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
     if (state == State.LINGERING) {
       close(null);
     } else {
-      work();
+      processPending();
       advance(false);
     }
   }
 
-  private void cutOff() {
-    input = input == Input.ENDED ? input : Input.CUT_OFF;
+  private void markInputTruncated() {
+    input = input == Input.ENDED ? input : Input.TRUNCATED;
   }
 
   @Override
-  public void retry() {
+  public void retryAdmission() {
     advance(true);
   }
 
-  private void advance(boolean inTurn) {
+  private void advance(boolean isNextInLine) {
     if (state != State.OPEN) {
       return;
     }
     long now = now();
-    if (intake.take(inTurn, now)) {
+    if (intake.submitAvailable(isNextInLine, now)) {
       writer.extendDeadline(now); // a client may write a whole pipeline before it reads
       client.session.advance();
     }
-    if ((input == Input.ENDED && reader.isEmpty())
-        || (clients.isStopping() && isGoodMomentToStop())) {
-      finish(null);
+    if ((input == Input.ENDED && reader.isEmpty()) || (clients.isStopping() && canStopSafely())) {
+      drainAndClose(null);
     } else if (isBlocked() && reader.isFull() && input != Input.ENDED) {
-      finish(CloseReason.BACKLOG);
+      drainAndClose(CloseReason.BACKLOG);
     }
-    settle();
+    updateReservations();
     // Reads on to detect a blocked client's disconnect, or to free a client stuck writing.
     setReading(
         reader.isEmpty()
             || isBlocked()
             || (!reader.isFull()
-                && intake.waitsForRoom()
+                && intake.awaitsCapacity()
                 && !writer.isEmpty()
                 && !intake.waitsForLoan(now)));
   }
 
   /** Returns whether to shut down now. Client libraries resend a partly answered pipeline. */
-  private boolean isGoodMomentToStop() {
+  private boolean canStopSafely() {
     return isBlocked() || (reader.isBetweenCommands() && client.session.queuedInMulti() < 0);
   }
 
@@ -278,12 +278,12 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
     }
   }
 
-  private void settle() {
+  private void updateReservations() {
     if (state != State.CLOSED) {
-      if (client.session.unanswered() == 0) {
-        share.stopCounting();
+      if (client.session.pendingCount() == 0) {
+        quota.stopCounting();
       }
-      memory.settle();
+      memory.updateReservation();
     }
   }
 
@@ -300,14 +300,14 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
   }
 
   @Override
-  public CompletableFuture<Reply> runLocal(CommandSpec spec, List<ByteString> words) {
-    return service.runLocal(client, spec, words);
+  public CompletableFuture<Reply> runLocal(CommandSpec spec, List<ByteString> args) {
+    return service.runLocal(client, spec, args);
   }
 
   @Override
-  public void denied(ByteString key, boolean write) {
+  public void onDenied(ByteString key, boolean write) {
     Permit permit = client.identity.permit();
-    permit.audit().denied(permit.caller(), write ? "redis write" : "redis read", List.of(key));
+    permit.audit().logDenial(permit.caller(), write ? "redis write" : "redis read", List.of(key));
   }
 
   @Override
@@ -316,12 +316,12 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
   }
 
   @Override
-  public void disconnect(Subscriber.Fault fault) {
+  public void disconnect(Subscriber.DisconnectReason fault) {
     switch (fault) {
       case TOO_MUCH_UNREAD -> close(CloseReason.MESSAGES_UNREAD);
-      case MISSED_MESSAGES -> finish(CloseReason.MISSED_MESSAGES);
-      case RIGHT_LOST -> finish(CloseReason.RIGHT_LOST);
-      case NOT_BEGUN -> finish(CloseReason.NOT_SUBSCRIBED);
+      case MISSED_MESSAGES -> drainAndClose(CloseReason.MISSED_MESSAGES);
+      case PERMISSION_LOST -> drainAndClose(CloseReason.CHANNEL_ACCESS_LOST);
+      case SUBSCRIBE_TIMEOUT -> drainAndClose(CloseReason.NOT_SUBSCRIBED);
     }
   }
 
@@ -329,95 +329,95 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
   public void reply(PendingCommand answered) {
     ReceivedCommand oldest = (ReceivedCommand) answered;
     Reply reply = oldest.reply();
-    workSoon();
-    wasAheadOfReply = !reader.isBetweenCommands();
+    scheduleProcessing();
+    hadMoreInput = !reader.isBetweenCommands();
     if (wait == Wait.INTERRUPTED && reply instanceof Reply.Null) {
-      if (closedFor == CloseReason.BACKLOG) {
-        writer.add(client.version, closedFor.lastError(), now());
+      if (closeReason == CloseReason.BACKLOG) {
+        writer.add(client.version, closeReason.errorReply(), now());
       }
-      forgetUnanswered(); // not a real timeout; the client retries at another balancer
+      dropPendingCommands(); // not a real timeout; the client retries at another balancer
       return;
     }
     wait = wait == Wait.INTERRUPTED ? Wait.NONE : wait;
     long now = now();
-    long bytes = client.wants(reply) ? writer.add(client.version, reply, now) : 0;
-    intake.answered(oldest, bytes);
-    boolean large = bytes > Gate.SMALL_BYTES;
-    boolean isDropped = large && !keepsReply(oldest, bytes);
-    memory.endRepeatedRead();
+    long bytes = client.shouldSend(reply) ? writer.add(client.version, reply, now) : 0;
+    intake.onReply(oldest, bytes);
+    boolean large = bytes > AdmissionControl.SMALL_BYTES;
+    boolean isDropped = large && !tryKeepReply(oldest, bytes);
+    memory.endReadRetry();
     // A retried read must not run after a later command, or bypass client tracking.
-    boolean isLast = state == State.OPEN && !wasAheadOfReply && client.session.unanswered() == 0;
+    boolean isLast = state == State.OPEN && !hadMoreInput && client.session.pendingCount() == 0;
     if (isDropped && isLast && !oldest.mayBlock() && client.session.tracking().mode() == null) {
       writer.removeLast();
-      intake.repeat(oldest);
+      intake.retryRead(oldest);
       return;
     }
     Reply sent = isDropped ? refuseReply() : reply;
     if (oldest.commandOutcome().isRefusal()) {
-      refused.begin();
+      refusedPipeline.begin();
     }
-    records.answered(oldest, sent, bytes, now);
-    if (large && !refused.holdsReplies()) {
+    recorder.onReply(oldest, sent, bytes, now);
+    if (large && !refusedPipeline.delaysReplies()) {
       writer.write(); // bytes that the socket accepts need no reservation
     }
     if (large) {
-      settle();
+      updateReservations();
     }
     if (client.quitsAfterReply) {
       quit();
     }
   }
 
-  private boolean keepsReply(ReceivedCommand answered, long bytes) {
-    long maxBytes = clients.spare().maxReplyBytes();
+  private boolean tryKeepReply(ReceivedCommand answered, long bytes) {
+    long maxBytes = clients.overflow().maxReplyBytes();
     if (bytes > maxBytes) {
       Reply.Failure error = ReplyWriter.tooLarge(maxBytes); // replaced the reply
-      intake.reportLimit(RedisLimit.MEMORY, answered.command, answered.words, error);
+      intake.reportLimit(RedisLimit.MEMORY, answered.command, answered.arguments, error);
       return true;
     }
-    return memory.tryKeepReply(bytes, answered.onlyReads()) || !answered.onlyReads();
+    return memory.tryKeepReply(bytes, answered.isReadOnly()) || !answered.isReadOnly();
   }
 
   /** Replaces a reply by an error. TRYAGAIN invites a resend, so no later command may write. */
   private Reply refuseReply() {
-    boolean mayRepeat = client.session.refuseRestIfReadOnly();
+    boolean mayRetry = client.session.refuseRestIfReadOnly();
     Reply error =
-        Reply.error((mayRepeat ? "TRYAGAIN " : "ERR ") + CommandIntake.NO_MEMORY_FOR_REPLY);
+        Reply.error((mayRetry ? "TRYAGAIN " : "ERR ") + CommandIntake.NO_MEMORY_FOR_REPLY);
     writer.replaceLast(client.version, error);
-    if (mayRepeat) {
+    if (mayRetry) {
 
-      refused.begin();
+      refusedPipeline.begin();
     }
     return error;
   }
 
   @Override
   public boolean continuesPipeline() {
-    return wasAheadOfReply || refused.isOpen();
+    return hadMoreInput || refusedPipeline.isOpen();
   }
 
   @Override
   public void push(Reply message) {
     if (state == State.OPEN || state == State.FINISHING) {
-      workSoon();
+      scheduleProcessing();
       writer.add(client.version, message, now());
     }
   }
 
   @Override
   public boolean beginWaiting() {
-    if (!share.countAs(RequestKind.WAITING)) {
+    if (!quota.countAs(RequestKind.WAITING)) {
       return false;
     }
     clients.metrics().blocked.incrementAndGet();
     wait = Wait.BLOCKED;
-    workSoon();
+    scheduleProcessing();
     return true;
   }
 
   @Override
   public void endWaiting() {
-    records.resumedNanos = now();
+    recorder.resumedNanos = now();
     if (isBlocked()) {
       clients.metrics().blocked.decrementAndGet();
       wait = Wait.NONE;
@@ -429,24 +429,24 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
     return wait == Wait.BLOCKED;
   }
 
-  private void workSoon() {
-    client.loop.checkIsCurrent();
-    if (!workIsDue) {
-      workIsDue = true;
-      client.loop.workSoon(this);
+  private void scheduleProcessing() {
+    client.loop.checkInEventLoop();
+    if (!isScheduled) {
+      isScheduled = true;
+      client.loop.scheduleProcessing(this);
     }
   }
 
   @Override
-  public void work() {
-    workIsDue = false;
+  public void processPending() {
+    isScheduled = false;
     if (state == State.CLOSED) {
       return;
     }
-    if (!refused.holdsReplies()) {
+    if (!refusedPipeline.delaysReplies()) {
       writer.write();
     }
-    settle();
+    updateReservations();
     boolean ending = state == State.FINISHING;
     if (ending) {
       setReading(true);
@@ -454,9 +454,9 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
     if (isBlocked() && input == Input.ENDED) {
       quit();
     } else if (ending
-        && (isBlocked() || closedFor != null)
+        && (isBlocked() || closeReason != null)
         && client.session.isChangingSubscriptions()) {
-      forgetUnanswered();
+      dropPendingCommands();
     } else if (ending && isBlocked()) {
       endWaiting();
       wait = Wait.INTERRUPTED;
@@ -464,18 +464,18 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
     }
     if (state == State.OPEN && (!reader.isEmpty() || clients.isStopping())) {
       advance(false);
-    } else if (state == State.FINISHING && isQuiet()) {
-      end();
+    } else if (state == State.FINISHING && isIdle()) {
+      closeOrLinger();
     }
     if (closeNotify != null && input != Input.ENDED) {
-      closeNotify.lookAgain();
+      closeNotify.releaseIfDrained();
     }
   }
 
   // ---- timeouts and closing ----
 
   @Override
-  public void check() {
+  public void checkTimeouts() {
     long now = now();
     if (state == State.LINGERING) {
       if (now - graceSinceNanos > LINGER_NANOS) {
@@ -486,7 +486,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
     if (!reader.isEmpty()) {
       reader.extendDeadline(now); // the balancer, not the client, is causing the delay
     }
-    if (client.identity.isAdmitted()) {
+    if (client.identity.mayUsePort()) {
       graceSinceNanos = now;
     } else if (isBlocked() || now - graceSinceNanos > LOGIN_NANOS) {
       close(isBlocked() ? CloseReason.LOGIN_ENDED : CloseReason.NO_LOGIN);
@@ -497,15 +497,15 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
       writer.extendDeadline(now); // the client may be stuck writing while we wait for memory
     }
     boolean costly =
-        intake.waitsForRoom()
+        intake.awaitsCapacity()
             || memory.isOverdrawn()
             || writer.heapBytes() > CommandIntake.WINDOW_BYTES;
-    if (writer.stalledNanos(now) > (costly ? COSTLY_UNREAD_NANOS : UNREAD_NANOS)) {
-      CloseReason reason = costly ? CloseReason.COSTLY_REPLIES_UNREAD : CloseReason.REPLIES_UNREAD;
+    if (writer.stalledNanos(now) > (costly ? SHORT_UNREAD_NANOS : UNREAD_NANOS)) {
+      CloseReason reason = costly ? CloseReason.LARGE_REPLIES_UNREAD : CloseReason.REPLIES_UNREAD;
       if (state == State.OPEN && !reader.isBetweenCommands()) {
         // The client may be stuck writing. Discarding its input gives it one more chance to read.
         writer.extendDeadline(now);
-        fail(reason.lastError(), reason);
+        fail(reason.errorReply(), reason);
       } else {
         close(reason);
       }
@@ -516,31 +516,31 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
     }
   }
 
-  private void note(@Nullable CloseReason reason) {
-    if (reason != null && closedFor == null && state != State.CLOSED) {
-      closedFor = reason;
-      clients.noteClosed(reason, client.address());
+  private void recordCloseReason(@Nullable CloseReason reason) {
+    if (reason != null && closeReason == null && state != State.CLOSED) {
+      closeReason = reason;
+      clients.recordClosed(reason, client.address());
     }
   }
 
   @Override
   public void fail(Reply error, CloseReason reason) {
-    cutOff();
+    markInputTruncated();
     intake.reject(null, error, false, now());
-    finish(reason);
+    drainAndClose(reason);
     client.session.advance();
   }
 
   @Override
-  public void finish(@Nullable CloseReason reason) {
-    note(reason);
-    workSoon();
+  public void drainAndClose(@Nullable CloseReason reason) {
+    recordCloseReason(reason);
+    scheduleProcessing();
     if (state != State.OPEN) {
       return;
     }
     state = State.FINISHING;
-    if (!reader.isBetweenCommands() || !isQuiet()) {
-      cutOff();
+    if (!reader.isBetweenCommands() || !isIdle()) {
+      markInputTruncated();
     }
     intake.stop();
     client.session.endInput();
@@ -548,25 +548,25 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
 
   /** Closes after sending the replies that are ready. Later commands are never executed. */
   private void quit() {
-    finish(null);
-    forgetUnanswered();
+    drainAndClose(null);
+    dropPendingCommands();
   }
 
-  private void forgetUnanswered() {
-    memory.unansweredBytes = 0;
+  private void dropPendingCommands() {
+    memory.queuedBytes = 0;
     client.session.close();
     client.stopMonitoring();
   }
 
-  private void end() {
-    if (input != Input.CUT_OFF) {
+  private void closeOrLinger() {
+    if (input != Input.TRUNCATED) {
       close(null);
       return;
     }
     state = State.LINGERING;
     graceSinceNanos = now();
-    forgetUnanswered();
-    settle();
+    dropPendingCommands();
+    updateReservations();
     SslHandler tls = channel.pipeline().get(SslHandler.class);
     if (tls != null) {
       tls.closeOutbound();
@@ -577,13 +577,13 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
 
   @Override
   public void close(@Nullable CloseReason reason) {
-    note(reason);
+    recordCloseReason(reason);
     if (state == State.CLOSED) {
       return;
     }
     state = State.CLOSED;
     client.loop.remove(this);
-    forgetUnanswered();
+    dropPendingCommands();
     intake.stop();
     writer.discard();
     memory.close();

@@ -1,6 +1,6 @@
 package dev.flotilla.balancer.redis;
 
-import dev.flotilla.balancer.gate.Gate;
+import dev.flotilla.balancer.admission.AdmissionControl;
 import dev.flotilla.balancer.load.ClusterLoad;
 import dev.flotilla.balancer.view.QuotaWatch;
 import dev.flotilla.client.routing.RouterEnvironment;
@@ -19,17 +19,17 @@ import org.jspecify.annotations.Nullable;
  * The balancer's services on which the Redis port depends.
  *
  * @param version Flotilla's version
- * @param keys supplies the last known number of sharded keys in the cluster, and must not block
+ * @param keyCount supplies the last known number of sharded keys in the cluster, and must not block
  * @param membership the registry of balancers, or null if the cluster has no metadata group
  */
 public record RedisHost(
     KvService router,
     Watches watches,
     RouterEnvironment environment,
-    Gate gate,
+    AdmissionControl admission,
     ClusterLoad load,
     String version,
-    LongSupplier keys,
+    LongSupplier keyCount,
     QuotaWatch quotas,
     @Nullable BalancerMembership membership) {
 
@@ -43,7 +43,7 @@ public record RedisHost(
    */
   String evictionPolicy(int database) {
     return quotas
-        .over(RedisKeys.prefix(database))
+        .quotaCovering(RedisKeys.prefix(database))
         .filter(Quota::getEvicts)
         .map(quota -> quota.getOnlyVolatile() ? "volatile-lru" : "allkeys-lru")
         .orElse("noeviction");
@@ -53,14 +53,14 @@ public record RedisHost(
    * Returns whether the cluster has reached this feature level, the cluster-wide version that
    * enables new storage formats.
    */
-  boolean hasLevel(int level) {
+  boolean hasFeatureLevel(int level) {
     return router.layout().level() >= level;
   }
 
   /**
    * Returns the error for a command whose feature level has not been reached, or is not known yet.
    */
-  Reply levelError(int level) {
+  Reply featureLevelError(int level) {
     return !router.knowsLevel()
         ? Reply.error("TRYAGAIN the balancer has not reached the cluster yet")
         : EngineErrors.needsLevel(

@@ -42,7 +42,7 @@ final class RedisMetrics implements EngineEvents {
   private static final int MAX_CODE_LENGTH = 32;
 
   /** Why the port has closed a connection. */
-  enum Dropped {
+  enum DropReason {
     TOO_MANY,
     PROTOCOL,
     SLOW,
@@ -71,7 +71,7 @@ final class RedisMetrics implements EngineEvents {
   private final MeterRegistry registry;
   private final Map<CommandGroup, Outcomes> families = new EnumMap<>(CommandGroup.class);
   private final Outcomes unknown;
-  private final Map<Dropped, Counter> dropped = new EnumMap<>(Dropped.class);
+  private final Map<DropReason, Counter> dropped = new EnumMap<>(DropReason.class);
   private final Timer durations;
   private final Counter runs;
 
@@ -94,7 +94,7 @@ final class RedisMetrics implements EngineEvents {
       families.put(group, outcomes(group.redisName()));
     }
     unknown = outcomes("unknown");
-    for (Dropped reason : Dropped.values()) {
+    for (DropReason reason : DropReason.values()) {
       dropped.put(
           reason,
           counter(
@@ -161,7 +161,7 @@ final class RedisMetrics implements EngineEvents {
    * @param command the command, or null if it is unknown or was rejected before it was decoded
    * @param rejected whether the command was rejected without being executed
    */
-  void answered(@Nullable PortCommand command, Reply reply, boolean rejected, long nanos) {
+  void recordReply(@Nullable PortCommand command, Reply reply, boolean rejected, long nanos) {
     Outcomes outcomes =
         command == null ? unknown : families.getOrDefault(command.spec.group(), unknown);
     answered.increment();
@@ -179,7 +179,7 @@ final class RedisMetrics implements EngineEvents {
         command.failedCalls.increment();
       }
       if (!command.spec.has(CommandFlag.BLOCKING)) {
-        command.nanos.add(nanos);
+        command.totalNanos.add(nanos);
         command.latencies.record(nanos);
         durations.record(nanos, TimeUnit.NANOSECONDS);
       }
@@ -201,7 +201,7 @@ final class RedisMetrics implements EngineEvents {
     return letter >= 'A' && letter <= 'Z';
   }
 
-  Counter dropped(Dropped reason) {
+  Counter dropped(DropReason reason) {
     return Objects.requireNonNull(dropped.get(reason));
   }
 
@@ -233,7 +233,7 @@ final class RedisMetrics implements EngineEvents {
   }
 
   @Override
-  public void yielded() {
+  public void batchYielded() {
     yields.increment();
   }
 
@@ -243,7 +243,7 @@ final class RedisMetrics implements EngineEvents {
   }
 
   @Override
-  public void lookedUp(int found, int missed) {
+  public void recordLookups(int found, int missed) {
     hits.increment(found);
     misses.increment(missed);
   }

@@ -39,7 +39,7 @@ public record RedisOptions(
   }
 
   /** Returns the options of an enabled port, for the settings that all ports share. */
-  HttpOptions either() {
+  HttpOptions common() {
     return listen != null ? listen : Objects.requireNonNull(stale);
   }
 }

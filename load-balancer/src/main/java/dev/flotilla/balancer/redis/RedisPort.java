@@ -56,7 +56,7 @@ public final class RedisPort implements AutoCloseable {
    * The number of socket reads before other connections are served. A single read may contain a
    * thousand commands.
    */
-  private static final int READS_PER_TURN = 1;
+  private static final int READS_PER_ITERATION = 1;
 
   /**
    * The idle time before TCP keepalive probes. With the system's default, detecting a dead peer
@@ -64,7 +64,7 @@ public final class RedisPort implements AutoCloseable {
    */
   private static final int KEEP_ALIVE_SECONDS = 60;
 
-  private static final Duration CHECK_PAUSE = Duration.ofSeconds(1);
+  private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
 
   private final RedisOptions options;
   private final RedisHost host;
@@ -76,7 +76,7 @@ public final class RedisPort implements AutoCloseable {
   private final PeriodicTask checks = Tasks.PROCESS.named("redis-connections");
   private final List<Channel> listeners = new CopyOnWriteArrayList<>();
 
-  private final ScheduledFuture<?> checking;
+  private final ScheduledFuture<?> checkSchedule;
 
   /** The command service, or null until it has been loaded. */
   private volatile @Nullable CommandService service;
@@ -109,7 +109,7 @@ public final class RedisPort implements AutoCloseable {
     this.clients =
         new RedisClients(
             options, host, loops, new RedisMetrics(registry, host.quotas(), host.load()));
-    Credentials credentials = options.either().credentials();
+    Credentials credentials = options.common().credentials();
     this.tls = credentials == null ? null : credentials.forPublicServer("redis");
     try {
       if (options.listen() != null) {
@@ -127,12 +127,15 @@ public final class RedisPort implements AutoCloseable {
       throw e;
     }
     if (credentials != null) {
-      credentials.onCheck(() -> channels.forEach(credentials::closeIfInvalid));
+      credentials.addCheckListener(() -> channels.forEach(credentials::closeIfInvalid));
     }
-    long pause = CHECK_PAUSE.toNanos();
-    this.checking =
+    long intervalNanos = CHECK_INTERVAL.toNanos();
+    this.checkSchedule =
         loop.scheduleWithFixedDelay(
-            () -> checks.start(this::startCheck), pause, pause, TimeUnit.NANOSECONDS);
+            () -> checks.start(this::startCheck),
+            intervalNanos,
+            intervalNanos,
+            TimeUnit.NANOSECONDS);
   }
 
   /**
@@ -161,7 +164,7 @@ public final class RedisPort implements AutoCloseable {
                 Epoll.isAvailable() ? EpollServerSocketChannel.class : NioServerSocketChannel.class)
             .option(ChannelOption.SO_REUSEADDR, true)
             .option(ChannelOption.SO_BACKLOG, 1_024)
-            .handler(new AwaitCommands())
+            .handler(new LazyLoadHandler())
             .childOption(ChannelOption.TCP_NODELAY, true)
             .childOption(ChannelOption.SO_KEEPALIVE, true)
             // A client may half-close after its commands, as nc does, and still read the replies.
@@ -169,7 +172,7 @@ public final class RedisPort implements AutoCloseable {
             .childOption(
                 ChannelOption.RECVBUF_ALLOCATOR,
                 new AdaptiveRecvByteBufAllocator(64, 1_024, MAX_READ_BYTES)
-                    .maxMessagesPerRead(READS_PER_TURN))
+                    .maxMessagesPerRead(READS_PER_ITERATION))
             .childHandler(
                 new ChannelInitializer<>() {
                   @Override
@@ -190,7 +193,7 @@ public final class RedisPort implements AutoCloseable {
    * Delays the first connections until the command service is loaded. Loading runs on another
    * thread, because other ports and nodes may share the event loop.
    */
-  private final class AwaitCommands extends ChannelInboundHandlerAdapter {
+  private final class LazyLoadHandler extends ChannelInboundHandlerAdapter {
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object accepted) {
@@ -207,12 +210,12 @@ public final class RedisPort implements AutoCloseable {
                       log.error("event=redis-failed the commands cannot be loaded", failure);
                     }
                     service = loaded;
-                    pass(context, (Channel) accepted);
+                    forward(context, (Channel) accepted);
                   },
                   loop);
     }
 
-    private void pass(ChannelHandlerContext context, Channel accepted) {
+    private void forward(ChannelHandlerContext context, Channel accepted) {
       if (context.channel().isOpen()) {
         context.fireChannelRead(accepted);
         context.channel().config().setAutoRead(true);
@@ -224,13 +227,13 @@ public final class RedisPort implements AutoCloseable {
 
   private CompletableFuture<CommandService> load() {
     if (loading == null) {
-      loading = CompletableFuture.supplyAsync(this::createServices, workers.brief());
+      loading = CompletableFuture.supplyAsync(this::createServices, workers.shortTasks());
     }
     return loading;
   }
 
   private CommandService createServices() {
-    int port = options.either().port() != 0 ? options.either().port() : port();
+    int port = options.common().port() != 0 ? options.common().port() : port();
     CommandService main = new CommandService(host, clients, workers, port);
     if (membership != null) {
       sentinelService = new CommandService(main, SentinelCommands.start(clients, membership));
@@ -243,18 +246,18 @@ public final class RedisPort implements AutoCloseable {
    * or not yet ready to act as a Sentinel. Client libraries try the next Sentinel after a closed
    * connection, but many pass an error reply on to the application.
    */
-  private boolean turnsAway(PortKind kind) {
+  private boolean shouldReject(PortKind kind) {
     return membership != null
         && (membership.isIsolated()
             || (kind == PortKind.SENTINEL
-                && !(membership.knowsRoster()
+                && !(membership.hasRoster()
                     && host.router().knowsLevel()
-                    && clients.hasRules())));
+                    && clients.hasAccessRules())));
   }
 
   private void accept(Channel channel, PortKind kind) {
     CommandService loaded = kind == PortKind.SENTINEL ? sentinelService : service;
-    if (loaded == null || clients.isStopping() || turnsAway(kind)) {
+    if (loaded == null || clients.isStopping() || shouldReject(kind)) {
       channel.close();
     } else if (clients.admit(channel, kind)) {
       channels.add(channel);
@@ -262,14 +265,14 @@ public final class RedisPort implements AutoCloseable {
       if (tls != null) {
         channel.pipeline().addLast(new TlsDetector(tls));
       }
-      ConnectionLoop home =
+      ConnectionLoop ownerLoop =
           clients.loops().stream()
               .filter(each -> each.eventLoop.inEventLoop())
               .findFirst()
               .orElseThrow();
       channel
           .pipeline()
-          .addLast(new RedisConnection(channel, clients, home, loaded, tls != null, kind));
+          .addLast(new RedisConnection(channel, clients, ownerLoop, loaded, tls != null, kind));
     }
   }
 
@@ -287,14 +290,14 @@ public final class RedisPort implements AutoCloseable {
   }
 
   /** Applies the connections' timeouts now, and waits until that is done. */
-  void check() {
+  void checkTimeouts() {
     startCheck().join();
   }
 
   private CompletableFuture<Void> startCheck() {
     CommandService loaded = service;
     if (loaded != null) {
-      clients.engineLoop().execute(loaded::refresh);
+      clients.engineLoop().execute(loaded::runPeriodicTasks);
     }
     if (membership != null && membership.isIsolated() != isolated) {
       isolated = membership.isIsolated();
@@ -302,7 +305,7 @@ public final class RedisPort implements AutoCloseable {
           "event=balancer-isolation isolated={} Redis connections are closed while no group's majority answers",
           isolated);
     }
-    return isolated ? clients.closeAll() : clients.check();
+    return isolated ? clients.closeAll() : clients.checkTimeouts();
   }
 
   /**
@@ -322,12 +325,12 @@ public final class RedisPort implements AutoCloseable {
     var _ = Network.execute(loop, clients::stop);
     channels
         .newCloseFuture()
-        .awaitUninterruptibly(options.either().drain().toNanos(), TimeUnit.NANOSECONDS);
+        .awaitUninterruptibly(options.common().drain().toNanos(), TimeUnit.NANOSECONDS);
     // A connection may outlive its channel, to finish the commands of a client that has
     // disconnected.
     clients.closeAll().completeOnTimeout(null, 1, TimeUnit.SECONDS).join();
     channels.close();
-    checking.cancel(false);
+    checkSchedule.cancel(false);
     checks.close();
     workers.close();
   }

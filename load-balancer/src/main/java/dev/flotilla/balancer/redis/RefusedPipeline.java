@@ -17,11 +17,11 @@ final class RefusedPipeline {
    * many ticks the errors are sent, and the pipeline ends at the first tick that finds no buffered
    * or partly received command.
    */
-  private static final int MAX_HELD_TICKS = 10;
+  private static final int MAX_DELAY_TICKS = 10;
 
   private final EventLoop loop;
   private final CommandReader reader;
-  private final Runnable whenReleased;
+  private final Runnable onRelease;
   private boolean open;
   private int ticks;
   private long bytesAtLastTick;
@@ -29,20 +29,20 @@ final class RefusedPipeline {
   /**
    * Creates the detector for one connection.
    *
-   * @param whenReleased runs when replies may be sent again
+   * @param onRelease runs when replies may be sent again
    */
-  RefusedPipeline(EventLoop loop, CommandReader reader, Runnable whenReleased) {
+  RefusedPipeline(EventLoop loop, CommandReader reader, Runnable onRelease) {
 
     this.loop = loop;
     this.reader = reader;
-    this.whenReleased = whenReleased;
+    this.onRelease = onRelease;
   }
 
   void begin() {
     if (!open) {
       open = true;
       ticks = 0;
-      awaitTick();
+      scheduleTick();
     }
   }
 
@@ -50,11 +50,11 @@ final class RefusedPipeline {
     return open;
   }
 
-  boolean holdsReplies() {
-    return open && (ticks < MAX_HELD_TICKS || reader.isBetweenCommands());
+  boolean delaysReplies() {
+    return open && (ticks < MAX_DELAY_TICKS || reader.isBetweenCommands());
   }
 
-  private void awaitTick() {
+  private void scheduleTick() {
     bytesAtLastTick = reader.receivedBytes();
     if (!loop.isShuttingDown()) {
       var _ = loop.schedule(this::tick, TICK_NANOS, TimeUnit.NANOSECONDS);
@@ -62,14 +62,14 @@ final class RefusedPipeline {
   }
 
   private void tick() {
-    ticks = Math.min(ticks + 1, MAX_HELD_TICKS);
-    boolean isSilent = reader.receivedBytes() == bytesAtLastTick;
-    open = !(reader.isBetweenCommands() && (isSilent || ticks == MAX_HELD_TICKS));
+    ticks = Math.min(ticks + 1, MAX_DELAY_TICKS);
+    boolean receivedNothing = reader.receivedBytes() == bytesAtLastTick;
+    open = !(reader.isBetweenCommands() && (receivedNothing || ticks == MAX_DELAY_TICKS));
     if (open) {
-      awaitTick();
+      scheduleTick();
     }
-    if (!holdsReplies()) {
-      whenReleased.run();
+    if (!delaysReplies()) {
+      onRelease.run();
     }
   }
 }

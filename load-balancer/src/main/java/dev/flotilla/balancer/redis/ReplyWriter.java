@@ -18,11 +18,11 @@ final class ReplyWriter implements ChannelFutureListener {
   private static final int CHUNK_BYTES = 64 << 10;
 
   /** The chunks written before the event loop serves other connections. */
-  private static final int CHUNKS_PER_TURN = 16;
+  private static final int CHUNKS_PER_ITERATION = 16;
 
   private final Channel channel;
   private final RedisClients clients;
-  private final Runnable whenReady;
+  private final Runnable scheduleWrite;
   private final RespEncoder encoder = new RespEncoder();
 
   /** The size of the chunk whose socket write is still in progress. */
@@ -35,13 +35,13 @@ final class ReplyWriter implements ChannelFutureListener {
   /**
    * Creates the writer for one connection.
    *
-   * @param whenReady schedules another call of {@link #write}
+   * @param scheduleWrite schedules another call of {@link #write}
    */
-  ReplyWriter(Channel channel, RedisClients clients, Runnable whenReady) {
+  ReplyWriter(Channel channel, RedisClients clients, Runnable scheduleWrite) {
 
     this.channel = channel;
     this.clients = clients;
-    this.whenReady = whenReady;
+    this.scheduleWrite = scheduleWrite;
   }
 
   /**
@@ -55,7 +55,7 @@ final class ReplyWriter implements ChannelFutureListener {
     if (isEmpty()) {
       extendDeadline(nowNanos);
     }
-    long maxBytes = clients.spare().maxReplyBytes();
+    long maxBytes = clients.overflow().maxReplyBytes();
     long bytes = encoder.add(version, reply);
     if (bytes > maxBytes) {
       replaceLast(version, tooLarge(maxBytes));
@@ -78,7 +78,7 @@ final class ReplyWriter implements ChannelFutureListener {
         "ERR the command has run, but its reply takes more than "
             + maxBytes
             + " bytes"
-            + InputLimits.REMEDY);
+            + InputLimits.RAISE_LIMIT_HINT);
   }
 
   boolean isEmpty() {
@@ -91,8 +91,8 @@ final class ReplyWriter implements ChannelFutureListener {
 
   void write() {
     writing = true;
-    for (int i = 0; i < CHUNKS_PER_TURN && canWrite(); i++) {
-      int size = (int) Math.min(CHUNK_BYTES, encoder.heapBytes() + RespEncoder.MIN_ROOM_BYTES);
+    for (int i = 0; i < CHUNKS_PER_ITERATION && canWrite(); i++) {
+      int size = (int) Math.min(CHUNK_BYTES, encoder.heapBytes() + RespEncoder.MIN_FREE_BYTES);
       ByteBuf chunk = channel.alloc().ioBuffer(size);
       ByteBuffer view = chunk.internalNioBuffer(0, size);
       encoder.fill(view);
@@ -102,7 +102,7 @@ final class ReplyWriter implements ChannelFutureListener {
     }
     writing = false;
     if (canWrite()) {
-      whenReady.run();
+      scheduleWrite.run();
     }
   }
 
@@ -117,10 +117,10 @@ final class ReplyWriter implements ChannelFutureListener {
     if (!sent.isSuccess()) {
       discard();
       channel.close();
-      whenReady.run();
+      scheduleWrite.run();
     } else if (!writing) {
       extendDeadline(clients.host().nanoTime());
-      whenReady.run();
+      scheduleWrite.run();
     }
   }
 

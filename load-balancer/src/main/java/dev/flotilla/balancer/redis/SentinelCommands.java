@@ -1,8 +1,8 @@
 package dev.flotilla.balancer.redis;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.balancer.access.Level;
-import dev.flotilla.balancer.gate.Permit;
+import dev.flotilla.balancer.access.Privilege;
+import dev.flotilla.balancer.admission.Permit;
 import dev.flotilla.control.balancers.BalancerMembership;
 import dev.flotilla.control.operations.RefusedChange;
 import dev.flotilla.proto.control.v1.BalancerRecord;
@@ -62,12 +62,13 @@ final class SentinelCommands {
   }
 
   /** Returns the error with which the command is rejected, or null if it may run. */
-  static @Nullable Reply refusal(RedisClient client, CommandSpec spec, List<ByteString> words) {
+  static @Nullable Reply rejectionReason(
+      RedisClient client, CommandSpec spec, List<ByteString> args) {
     boolean needsLogin = spec.has(CommandFlag.ADMIN);
-    if (!(needsLogin ? client.identity.isAuthenticated() : client.identity.isAdmitted())) {
-      return spec.has(CommandFlag.NO_AUTH) ? null : client.identity.refusal();
+    if (!(needsLogin ? client.identity.isAuthenticated() : client.identity.mayUsePort())) {
+      return spec.has(CommandFlag.NO_AUTH) ? null : client.identity.authError();
     }
-    return isResp2Subscriber(client) ? PubSubCommands.whileSubscribed(spec, words) : null;
+    return isResp2Subscriber(client) ? PubSubCommands.replyWhileSubscribed(spec, args) : null;
   }
 
   private static boolean isResp2Subscriber(RedisClient client) {
@@ -89,22 +90,23 @@ final class SentinelCommands {
         "ROLE",
         1,
         "Returns the master names.",
-        (_, _) -> Reply.array(Reply.bulk("sentinel"), SentinelReplies.texts(replies.names())));
+        (_, _) ->
+            Reply.array(Reply.bulk("sentinel"), SentinelReplies.bulkArray(replies.masterNames())));
   }
 
-  private static Reply ping(RedisClient client, List<ByteString> words) {
-    Reply pong = ConnectionCommands.ping(words);
+  private static Reply ping(RedisClient client, List<ByteString> args) {
+    Reply pong = ConnectionCommands.ping(args);
     return isResp2Subscriber(client)
-        ? Reply.array(Reply.bulk("pong"), words.size() == 1 ? Reply.EMPTY_BULK : pong)
+        ? Reply.array(Reply.bulk("pong"), args.size() == 1 ? Reply.EMPTY_BULK : pong)
         : pong;
   }
 
-  private Reply info(RedisClient client, List<ByteString> words) {
+  private Reply info(RedisClient client, List<ByteString> args) {
     BalancerRecord self = membership.self();
     List<String> server =
         new ArrayList<>(
             List.of(
-                "redis_version:" + clients.release().text,
+                "redis_version:" + clients.redisRelease().text,
                 "redis_mode:sentinel",
                 "run_id:" + self.getRunId(),
                 "tcp_port:" + SentinelReplies.hostAndPort(self.getRedisSentinel()).getLast()));
@@ -120,9 +122,10 @@ final class SentinelCommands {
               "maxclients:" + clients.maxConnections()));
     }
     sections.put("Sentinel", replies.info());
-    List<String> asked = words.stream().skip(1).map(Arguments::keyword).toList();
-    if (!asked.isEmpty() && Collections.disjoint(asked, List.of("ALL", "EVERYTHING", "DEFAULT"))) {
-      sections.keySet().removeIf(title -> !asked.contains(title.toUpperCase(Locale.ROOT)));
+    List<String> requested = args.stream().skip(1).map(Arguments::keyword).toList();
+    if (!requested.isEmpty()
+        && Collections.disjoint(requested, List.of("ALL", "EVERYTHING", "DEFAULT"))) {
+      sections.keySet().removeIf(title -> !requested.contains(title.toUpperCase(Locale.ROOT)));
     }
     StringJoiner text = new StringJoiner("\r\n");
     sections.forEach(
@@ -136,25 +139,25 @@ final class SentinelCommands {
         .group(CommandGroup.SERVER)
         .container("SENTINEL", "Finds the balancer for a master name.");
     // Valkey's clients say "primary" where Redis's say "master".
-    for (String word : List.of("MASTER", "PRIMARY")) {
+    for (String subcommandName : List.of("MASTER", "PRIMARY")) {
       local.add(
-          "SENTINEL|GET-" + word + "-ADDR-BY-NAME name",
+          "SENTINEL|GET-" + subcommandName + "-ADDR-BY-NAME name",
           3,
           "Returns the host and the port of a master.",
           this::address);
-      addByName(word, "Describes a master.", replies::master);
+      addByName(subcommandName, "Describes a master.", replies::master);
     }
-    for (String word : List.of("MASTERS", "PRIMARIES")) {
+    for (String subcommandName : List.of("MASTERS", "PRIMARIES")) {
       local.add(
-          "SENTINEL|" + word,
+          "SENTINEL|" + subcommandName,
           2,
           "Describes all masters.",
-          (_, _) -> Reply.array(names().stream().map(replies::master).toList()));
+          (_, _) -> Reply.array(masterNames().stream().map(replies::master).toList()));
     }
     // The port for stale reads is not listed as a replica, because Redisson would silently read
     // from it.
-    for (String word : List.of("REPLICAS", "SLAVES")) {
-      addByName(word, "Returns no replicas.", _ -> Reply.EMPTY_ARRAY);
+    for (String subcommandName : List.of("REPLICAS", "SLAVES")) {
+      addByName(subcommandName, "Returns no replicas.", _ -> Reply.EMPTY_ARRAY);
     }
     addByName("SENTINELS", "Describes the other live balancers.", replies::sentinels);
     addByName("CKQUORUM", "Checks that a failover can be decided.", replies::checkQuorum);
@@ -163,15 +166,15 @@ final class SentinelCommands {
         2,
         "Returns the id of this process.",
         (_, _) -> Reply.bulk(membership.self().getRunId()));
-    local.addWaiting(
+    local.addAsync(
         "SENTINEL|FAILOVER name [COORDINATED]",
         -3,
         "Moves the name to the next balancer.",
         this::failOver,
         CommandFlag.ADMIN);
-    for (String word : RECONFIGURATIONS) {
+    for (String subcommandName : RECONFIGURATIONS) {
       local.add(
-          "SENTINEL|" + word,
+          "SENTINEL|" + subcommandName,
           -2,
           "Is refused.",
           (_, _) ->
@@ -185,51 +188,51 @@ final class SentinelCommands {
         "SENTINEL|" + subcommand + " name",
         3,
         summary,
-        (_, words) -> reply.apply(knownName(words)));
+        (_, args) -> reply.apply(requireKnownMaster(args)));
   }
 
   /**
    * Returns the master names. This fails below the feature level (the cluster-wide version) of
    * release 0.6, where balancers do not register and so cannot agree on a master.
    */
-  private List<String> names() {
-    if (!clients.host().hasLevel(Levels.V0_6)) {
+  private List<String> masterNames() {
+    if (!clients.host().hasFeatureLevel(Levels.V0_6)) {
       throw new CommandError(
-          ((Reply.Failure) clients.host().levelError(Levels.V0_6)).text().toStringUtf8());
+          ((Reply.Failure) clients.host().featureLevelError(Levels.V0_6)).text().toStringUtf8());
     }
-    return replies.names();
+    return replies.masterNames();
   }
 
-  private String knownName(List<ByteString> words) {
-    String name = words.get(2).toStringUtf8();
-    if (!names().contains(name)) {
+  private String requireKnownMaster(List<ByteString> args) {
+    String name = args.get(2).toStringUtf8();
+    if (!masterNames().contains(name)) {
       throw new CommandError("ERR No such master with that name");
     }
     return name;
   }
 
-  private Reply address(RedisClient client, List<ByteString> words) {
-    String name = words.get(2).toStringUtf8();
-    if (!names().contains(name)) {
+  private Reply address(RedisClient client, List<ByteString> args) {
+    String name = args.get(2).toStringUtf8();
+    if (!masterNames().contains(name)) {
       return Reply.NULL_ARRAY;
     }
     SentinelMaster master = membership.master(name);
-    client.sentinelSubscriptions().noteAnswer(name, master);
-    return SentinelReplies.texts(SentinelReplies.hostAndPort(master.getRedis()));
+    client.sentinelSubscriptions().recordReportedMaster(name, master);
+    return SentinelReplies.bulkArray(SentinelReplies.hostAndPort(master.getRedis()));
   }
 
-  private CompletableFuture<Reply> failOver(RedisClient client, List<ByteString> words) {
+  private CompletableFuture<Reply> failOver(RedisClient client, List<ByteString> args) {
     Permit permit = client.identity.permit();
-    if (!client.identity.has(Level.OPERATE)) {
-      permit.audit().denied(permit.caller(), "redis sentinel failover", List.of());
+    if (!client.identity.hasPrivilege(Privilege.OPERATE)) {
+      permit.audit().logDenial(permit.caller(), "redis sentinel failover", List.of());
       throw new CommandError(
           "NOPERM this user has no permissions to run the 'sentinel|failover' command");
     }
-    if (words.size() > 4 || (words.size() == 4 && !Arguments.is(words.get(3), "COORDINATED"))) {
+    if (args.size() > 4 || (args.size() == 4 && !Arguments.is(args.get(3), "COORDINATED"))) {
       throw Errors.syntax();
     }
-    String name = knownName(words);
-    if (permit.audit().refuses()) {
+    String name = requireKnownMaster(args);
+    if (permit.audit().mustRejectActions()) {
       throw new CommandError("TRYAGAIN the audit log cannot be written");
     }
     return membership
@@ -239,7 +242,9 @@ final class SentinelCommands {
               failure == null
                   ? "moved to " + membership.master(name).getBalancer()
                   : errorOf(failure);
-          permit.audit().admin(permit.caller(), "redis sentinel failover " + name, outcome);
+          permit
+              .audit()
+              .logAdminAction(permit.caller(), "redis sentinel failover " + name, outcome);
           return failure == null ? Reply.OK : Reply.error(outcome);
         });
   }

@@ -23,7 +23,7 @@ final class SentinelEvents {
   private final BalancerMembership membership;
 
   /** The master names that have failed over since this process started. */
-  private final Set<String> moved = new ConcurrentSkipListSet<>();
+  private final Set<String> failedOverNames = new ConcurrentSkipListSet<>();
 
   SentinelEvents(RedisClients clients, BalancerMembership membership) {
     this.clients = clients;
@@ -34,8 +34,8 @@ final class SentinelEvents {
     local.table().group(CommandGroup.PUBSUB);
     register(local, "", false);
     register(local, "P", true);
-    membership.onSwitch(this::switched);
-    membership.onJoin(this::joined);
+    membership.onSwitch(this::onMasterSwitch);
+    membership.onJoin(this::onBalancerJoin);
   }
 
   private void register(LocalCommands local, String prefix, boolean patterns) {
@@ -43,34 +43,31 @@ final class SentinelEvents {
         prefix + "SUBSCRIBE event [event ...]",
         -2,
         "Receives events.",
-        (client, words) ->
+        (client, args) ->
             send(
                 client,
-                subscribe(
-                    client.sentinelSubscriptions(), patterns, words.subList(1, words.size()))),
+                subscribe(client.sentinelSubscriptions(), patterns, args.subList(1, args.size()))),
         CommandFlag.RUNS_WHILE_SUBSCRIBED);
     local.add(
         prefix + "UNSUBSCRIBE [event [event ...]]",
         -1,
         "Ends subscriptions.",
-        (client, words) ->
+        (client, args) ->
             send(
                 client,
-                client
-                    .sentinelSubscriptions()
-                    .unsubscribe(patterns, words.subList(1, words.size()))),
+                client.sentinelSubscriptions().unsubscribe(patterns, args.subList(1, args.size()))),
         CommandFlag.RUNS_WHILE_SUBSCRIBED);
   }
 
   private List<Reply> subscribe(
-      SentinelSubscriptions own, boolean patterns, List<ByteString> names) {
-    boolean isFirst = !own.counts().hasAny();
-    List<Reply> pushes = new ArrayList<>(own.subscribe(patterns, names));
-    pushes.addAll(own.missed(membership::master));
+      SentinelSubscriptions subscriptions, boolean patterns, List<ByteString> names) {
+    boolean isFirst = !subscriptions.counts().hasAny();
+    List<Reply> pushes = new ArrayList<>(subscriptions.subscribe(patterns, names));
+    pushes.addAll(subscriptions.missedSwitchMessages(membership::master));
     if (isFirst) {
       // Lettuce looks up the master only after an event, even when it has just reconnected.
-      moved.forEach(
-          name -> pushes.addAll(own.messages("+reset-master", "master " + describe(name))));
+      failedOverNames.forEach(name ->
+          pushes.addAll(subscriptions.messages("+reset-master", "master " + describe(name))));
     }
     return pushes;
   }
@@ -81,8 +78,8 @@ final class SentinelEvents {
     return pushes.getLast();
   }
 
-  private void switched(MasterSwitch change) {
-    moved.add(change.name());
+  private void onMasterSwitch(MasterSwitch change) {
+    failedOverNames.add(change.name());
     publish(subscriptions -> subscriptions.messages(change));
     BalancerRecord self = membership.self();
     if (change.to().getForced()
@@ -104,19 +101,19 @@ final class SentinelEvents {
     var _ =
         clients.forEach(connection -> {
           if (connection.client().port == PortKind.MAIN) {
-            connection.finish(null);
+            connection.drainAndClose(null);
           }
         });
   }
 
-  private void joined(BalancerRecord other) {
+  private void onBalancerJoin(BalancerRecord other) {
     for (String name : membership.self().getMastersList()) {
       if (other.getMastersList().contains(name)) {
         String text =
             "sentinel %s %s @ %s"
                 .formatted(
                     other.getRunId(),
-                    SentinelReplies.spaced(other.getRedisSentinel()),
+                    SentinelReplies.eventAddress(other.getRedisSentinel()),
                     describe(name));
         publish(subscriptions -> subscriptions.messages("+sentinel", text));
       }
@@ -124,14 +121,14 @@ final class SentinelEvents {
   }
 
   private String describe(String master) {
-    return master + " " + SentinelReplies.spaced(membership.master(master).getRedis());
+    return master + " " + SentinelReplies.eventAddress(membership.master(master).getRedis());
   }
 
   private void publish(Function<SentinelSubscriptions, List<Reply>> messages) {
     var _ =
         clients.forEach(connection -> {
           RedisClient client = connection.client();
-          if (client.port == PortKind.SENTINEL && client.identity.isAdmitted()) {
+          if (client.port == PortKind.SENTINEL && client.identity.mayUsePort()) {
             messages.apply(client.sentinelSubscriptions()).forEach(connection::push);
           }
         });

@@ -33,21 +33,22 @@ record SentinelReplies(BalancerMembership membership) {
   }
 
   /** Formats an address as {@code host port}, the form that Sentinel events use. */
-  static String spaced(String address) {
+  static String eventAddress(String address) {
     return String.join(" ", hostAndPort(address));
   }
 
-  static Reply texts(List<String> texts) {
+  static Reply bulkArray(List<String> texts) {
     return Reply.array(texts.stream().map(Reply::bulk).toList());
   }
 
-  List<String> names() {
+  List<String> masterNames() {
     return membership.self().getMastersList();
   }
 
   Reply master(String name) {
     SentinelMaster master = membership.master(name);
-    Map<String, Object> fields = instance(name, master.getRedis(), master.getRunId(), "master");
+    Map<String, Object> fields =
+        instanceFields(name, master.getRedis(), master.getRunId(), "master");
     fields.put("info-refresh", 0);
     fields.put("role-reported", "master");
     fields.put("role-reported-time", 0);
@@ -66,7 +67,7 @@ record SentinelReplies(BalancerMembership membership) {
             .filter(this::isAlive)
             .map(each ->
                 map(
-                    instance(
+                    instanceFields(
                         each.getRunId(), each.getRedisSentinel(), each.getRunId(), "sentinel")))
             .toList());
   }
@@ -90,7 +91,7 @@ record SentinelReplies(BalancerMembership membership) {
 
   Reply checkQuorum(String name) {
     long usable = 1 + otherSentinels(name).stream().filter(this::isAlive).count();
-    if (!membership.hasRenewedLately()) {
+    if (!membership.hasRenewedRecently()) {
       return Reply.error("NOQUORUM the group meta does not answer, so no failover can be decided");
     }
     return Reply.status(
@@ -102,17 +103,17 @@ record SentinelReplies(BalancerMembership membership) {
     List<String> lines =
         new ArrayList<>(
             List.of(
-                "sentinel_masters:" + names().size(),
+                "sentinel_masters:" + masterNames().size(),
                 "sentinel_tilt:0",
                 "sentinel_tilt_since_seconds:-1",
                 "sentinel_running_scripts:0",
                 "sentinel_scripts_queue_length:0",
                 "sentinel_simulate_failure_flags:0"));
-    for (String name : names()) {
+    for (String name : masterNames()) {
       lines.add(
           "master%d:name=%s,status=ok,address=%s,slaves=0,sentinels=%d"
               .formatted(
-                  names().indexOf(name),
+                  masterNames().indexOf(name),
                   name,
                   String.join(":", hostAndPort(membership.master(name).getRedis())),
                   1 + otherSentinels(name).size()));
@@ -124,7 +125,7 @@ record SentinelReplies(BalancerMembership membership) {
    * Returns the fields that masters and Sentinels have in common. The order matches Redis's,
    * because shell scripts select fields by line number.
    */
-  private static Map<String, Object> instance(
+  private static Map<String, Object> instanceFields(
       String name, String address, String runId, String flags) {
     Map<String, Object> fields = new LinkedHashMap<>();
     fields.put("name", name);

@@ -34,7 +34,7 @@ final class SentinelSubscriptions {
   private final Set<ByteString> patterns = new LinkedHashSet<>();
 
   /** The master that was last reported to this connection, by master name. */
-  private final Map<String, SentinelMaster> told = new LinkedHashMap<>();
+  private final Map<String, SentinelMaster> reportedMasters = new LinkedHashMap<>();
 
   Subscriber.Counts counts() {
     return new Subscriber.Counts(channels.size(), patterns.size(), 0);
@@ -84,8 +84,8 @@ final class SentinelSubscriptions {
     return channels.size() + patterns.size();
   }
 
-  void noteAnswer(String name, SentinelMaster master) {
-    told.put(name, master);
+  void recordReportedMaster(String name, SentinelMaster master) {
+    reportedMasters.put(name, master);
   }
 
   /**
@@ -93,8 +93,8 @@ final class SentinelSubscriptions {
    * Jedis looks up the master once and then subscribes, so it would otherwise miss a failover in
    * between.
    */
-  List<Reply> missed(Function<String, SentinelMaster> masters) {
-    return told.entrySet().stream()
+  List<Reply> missedSwitchMessages(Function<String, SentinelMaster> masters) {
+    return reportedMasters.entrySet().stream()
         .map(old -> new MasterSwitch(old.getKey(), old.getValue(), masters.apply(old.getKey())))
         .filter(change -> !change.from().getRedis().equals(change.to().getRedis()))
         .toList()
@@ -108,12 +108,13 @@ final class SentinelSubscriptions {
    * other clients only to {@code +switch-master}.
    */
   List<Reply> messages(MasterSwitch change) {
-    String from = change.name() + " " + SentinelReplies.spaced(change.from().getRedis());
+    String from = change.name() + " " + SentinelReplies.eventAddress(change.from().getRedis());
     List<Reply> messages = new ArrayList<>(messages("+sdown", "master " + from));
     messages.addAll(
-        messages("+switch-master", from + " " + SentinelReplies.spaced(change.to().getRedis())));
+        messages(
+            "+switch-master", from + " " + SentinelReplies.eventAddress(change.to().getRedis())));
     if (!messages.isEmpty()) {
-      told.remove(change.name());
+      reportedMasters.remove(change.name());
     }
     return messages;
   }

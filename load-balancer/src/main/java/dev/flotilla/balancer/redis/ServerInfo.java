@@ -6,7 +6,7 @@ import static dev.flotilla.redis.command.CommandFlag.NOSCRIPT;
 import static dev.flotilla.redis.command.CommandFlag.STALE;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.balancer.access.Level;
+import dev.flotilla.balancer.access.Privilege;
 import dev.flotilla.balancer.info.KeyspaceInfo;
 import dev.flotilla.balancer.info.MemoryInfo;
 import dev.flotilla.balancer.info.ProcessInfo;
@@ -48,9 +48,11 @@ final class ServerInfo {
    * A snapshot of the client state that INFO needs. The reply is rendered on the command engine's
    * event loop, which must not access the client.
    */
-  private record Viewer(int database, boolean readsStale, Predicate<KeyInterval> visibleSizes) {}
+  private record ClientSnapshot(
+      int database, boolean readsStale, Predicate<KeyInterval> visibleSizes) {}
 
-  private record Section(String title, boolean isDefault, BiConsumer<Viewer, Lines> fields) {}
+  private record Section(
+      String title, boolean isDefault, BiConsumer<ClientSnapshot, Lines> fields) {}
 
   private static final class Lines {
     final StringBuilder text = new StringBuilder();
@@ -100,7 +102,7 @@ final class ServerInfo {
       int port) {
     this.memory = memory;
     KeyspaceStatistics statistics = new KeyspaceStatistics(host.router(), host.environment());
-    this.keyspace = new KeyspaceInfo(statistics, host.keys(), clients.hasLegacyInfo());
+    this.keyspace = new KeyspaceInfo(statistics, host.keyCount(), clients.hasLegacyInfo());
     this.engine = engine;
     this.host = host;
     this.clients = clients;
@@ -117,9 +119,9 @@ final class ServerInfo {
 
   void register(LocalCommands local) {
     local.table().group(CommandGroup.SERVER);
-    local.addWaiting(
+    local.addAsync(
         "INFO [section [section ...]]", -1, "Describes this balancer.", this::info, LOADING, STALE);
-    local.addWaiting(
+    local.addAsync(
         "CONFIG|RESETSTAT",
         2,
         "Starts the counts of this balancer's INFO and LATENCY anew. It needs the privilege `operate`.",
@@ -160,7 +162,7 @@ final class ServerInfo {
         "LATENCY|HISTOGRAM [command [command ...]]",
         -2,
         "Returns how long this balancer took to answer each command that cannot block.",
-        (_, words) -> histograms(words.subList(2, words.size())),
+        (_, args) -> histograms(args.subList(2, args.size())),
         ADMIN,
         NOSCRIPT,
         LOADING,
@@ -168,7 +170,7 @@ final class ServerInfo {
   }
 
   private CompletableFuture<Reply> reset(RedisClient client) {
-    if (!client.identity.has(Level.OPERATE)) {
+    if (!client.identity.hasPrivilege(Privilege.OPERATE)) {
       return CompletableFuture.completedFuture(
           Reply.error("NOPERM this user has no permissions to run the 'config|resetstat' command"));
     }
@@ -179,16 +181,16 @@ final class ServerInfo {
     countsAtReset = counts();
     memory.resetPeaks();
     metrics.errors.clear();
-    commands.forEach(PortCommand::forgetCalls);
+    commands.forEach(PortCommand::resetStatistics);
     return Reply.OK;
   }
 
   private Reply histograms(List<ByteString> names) {
 
     List<Reply> items = new ArrayList<>();
-    for (PortCommand command : called()) {
+    for (PortCommand command : calledCommands()) {
 
-      if (!command.latencies.isEmpty() && (names.isEmpty() || command.spec.isAmong(names))) {
+      if (!command.latencies.isEmpty() && (names.isEmpty() || command.spec.matchesAnyName(names))) {
         items.add(Reply.bulk(command.spec.name()));
         items.add(command.latencies.reply());
       }
@@ -196,40 +198,41 @@ final class ServerInfo {
     return Reply.map(items);
   }
 
-  private List<PortCommand> called() {
+  private List<PortCommand> calledCommands() {
     return commands.stream()
         .filter(command -> command.calls.sum() + command.rejectedCalls.sum() > 0)
         .sorted(Comparator.comparing(command -> command.spec.name()))
         .toList();
   }
 
-  private CompletableFuture<Reply> info(RedisClient client, List<ByteString> words) {
-    Viewer viewer =
-        new Viewer(
+  private CompletableFuture<Reply> info(RedisClient client, List<ByteString> args) {
+    ClientSnapshot snapshot =
+        new ClientSnapshot(
             client.session.database(),
             client.port == PortKind.STALE_READS,
             client.identity.visibleSizes());
-    List<Section> selected = select(words);
-    CompletableFuture<Void> counted =
+    List<Section> selected = select(args);
+    CompletableFuture<Void> keyCountsReady =
         selected.stream().map(Section::title).anyMatch(SECTIONS_WITH_KEY_COUNTS::contains)
             ? keyspace.refresh()
             : CompletableFuture.allOf();
-    return counted.thenApplyAsync(_ -> render(viewer, selected), clients.engineLoop());
+    return keyCountsReady.thenApplyAsync(_ -> render(snapshot, selected), clients.engineLoop());
   }
 
-  private List<Section> select(List<ByteString> words) {
-    Set<String> asked = words.stream().skip(1).map(Arguments::keyword).collect(Collectors.toSet());
-    boolean all = asked.contains("ALL") || asked.contains("EVERYTHING");
-    boolean defaults = asked.isEmpty() || asked.contains("DEFAULT");
+  private List<Section> select(List<ByteString> args) {
+    Set<String> requested =
+        args.stream().skip(1).map(Arguments::keyword).collect(Collectors.toSet());
+    boolean all = requested.contains("ALL") || requested.contains("EVERYTHING");
+    boolean defaults = requested.isEmpty() || requested.contains("DEFAULT");
     return sections.stream()
         .filter(section ->
             all
                 || (defaults && section.isDefault)
-                || asked.contains(section.title.toUpperCase(Locale.ROOT)))
+                || requested.contains(section.title.toUpperCase(Locale.ROOT)))
         .toList();
   }
 
-  private synchronized Reply render(Viewer client, List<Section> selected) {
+  private synchronized Reply render(ClientSnapshot client, List<Section> selected) {
     Lines out = new Lines();
     for (Section section : selected) {
       out.text.append(out.text.isEmpty() ? "# " : "\r\n# ").append(section.title).append("\r\n");
@@ -238,9 +241,9 @@ final class ServerInfo {
     return Reply.text(out.text.toString());
   }
 
-  private void server(Viewer client, Lines out) {
+  private void server(ClientSnapshot client, Lines out) {
     Duration uptime = Duration.ofNanos(clients.uptimeNanos());
-    out.add("redis_version", clients.release().text)
+    out.add("redis_version", clients.redisRelease().text)
         .add("flotilla_version", host.version())
         .add("redis_mode", "standalone")
         .add("os", System.getProperty("os.name") + " " + System.getProperty("os.arch"))
@@ -265,7 +268,7 @@ final class ServerInfo {
         .add("total_blocking_keys", engine.get().awaitedKeys());
   }
 
-  private void memory(Viewer client, Lines out) {
+  private void memory(ClientSnapshot client, Lines out) {
     memory.addFields(client.database, client.visibleSizes, out::add);
     out.add("maxmemory_policy", host.evictionPolicy(client.database));
   }
@@ -309,10 +312,10 @@ final class ServerInfo {
     counts.put("total_net_input_bytes", metrics.receivedBytes.sum());
     counts.put("total_net_output_bytes", metrics.sentBytes.sum());
     counts.put(
-        "rejected_connections", (long) metrics.dropped(RedisMetrics.Dropped.TOO_MANY).count());
+        "rejected_connections", (long) metrics.dropped(RedisMetrics.DropReason.TOO_MANY).count());
     keyspace.expiredKeys().ifPresent(keys -> counts.put("expired_keys", keys));
     counts.put("evicted_keys", host.quotas().evictedKeysUnder(RedisKeys.ROOT.toStringUtf8()));
-    counts.put("evicted_clients", (long) metrics.dropped(RedisMetrics.Dropped.MEMORY).count());
+    counts.put("evicted_clients", (long) metrics.dropped(RedisMetrics.DropReason.MEMORY).count());
     counts.put("keyspace_hits", (long) metrics.hits.count());
     counts.put("keyspace_misses", (long) metrics.misses.count());
     counts.put("total_error_replies", metrics.failed.sum());
@@ -326,7 +329,7 @@ final class ServerInfo {
   }
 
   private void commandStats(Lines out) {
-    called()
+    calledCommands()
         .forEach(command ->
             out.add(
                 "cmdstat_" + command.spec.name(),
@@ -334,8 +337,8 @@ final class ServerInfo {
                     Locale.ROOT,
                     "calls=%d,usec=%d,usec_per_call=%.2f,rejected_calls=%d,failed_calls=%d",
                     command.calls.sum(),
-                    command.nanos.sum() / 1_000,
-                    command.nanos.sum() / 1e3 / Math.max(1, command.calls.sum()),
+                    command.totalNanos.sum() / 1_000,
+                    command.totalNanos.sum() / 1e3 / Math.max(1, command.calls.sum()),
                     command.rejectedCalls.sum(),
                     command.failedCalls.sum())));
   }
@@ -344,7 +347,7 @@ final class ServerInfo {
     metrics.errors.forEach((code, count) -> out.add("errorstat_" + code, "count=" + count));
   }
 
-  private void keyspace(Viewer client, Lines out) {
+  private void keyspace(ClientSnapshot client, Lines out) {
     keyspace.addFields(client.visibleSizes, out::add);
   }
 }

@@ -6,8 +6,8 @@ import static dev.flotilla.redis.command.CommandFlag.NOSCRIPT;
 import static dev.flotilla.redis.command.CommandFlag.STALE;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.balancer.access.Level;
-import dev.flotilla.balancer.gate.Permit;
+import dev.flotilla.balancer.access.Privilege;
+import dev.flotilla.balancer.admission.Permit;
 import dev.flotilla.balancer.info.MemoryInfo;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.GroupView;
@@ -71,7 +71,7 @@ final class ServerSettings {
     settings.put("maxclients", Integer.toString(clients.maxConnections()));
     settings.put(MAX_MEMORY, "0");
     settings.put(POLICY, "noeviction");
-    settings.put(NotificationConfig.NAME, EventFlags.WHILE_UNSET);
+    settings.put(NotificationConfig.NAME, EventFlags.UNSET_TEXT);
     settings.put("port", Integer.toString(port));
 
     settings.put("save", "");
@@ -84,16 +84,16 @@ final class ServerSettings {
         "CONFIG|GET parameter [parameter ...]",
         -3,
         "Returns the settings that libraries ask for.",
-        (client, words) -> get(client, words.subList(2, words.size())),
+        (client, args) -> get(client, args.subList(2, args.size())),
         ADMIN,
         NOSCRIPT,
         LOADING,
         STALE);
-    local.addWaiting(
+    local.addAsync(
         "CONFIG|SET parameter value [parameter value ...]",
         -4,
         "Changes notify-keyspace-events, tracking-table-max-keys or the settings of the slow log. Others succeed only if they hold already.",
-        (client, words) -> set(client, words.subList(2, words.size())),
+        (client, args) -> set(client, args.subList(2, args.size())),
         ADMIN,
         NOSCRIPT,
         LOADING,
@@ -124,7 +124,7 @@ final class ServerSettings {
         "WAITAOF numlocal numreplicas timeout",
         4,
         "Returns at once 1 and the result of WAIT, because a majority has each answered write on disk.",
-        (_, words) -> disks(words),
+        (_, args) -> waitAofReply(args),
         NOSCRIPT);
     local
         .table()
@@ -133,7 +133,7 @@ final class ServerSettings {
             3,
             KeyPositions.NONE,
             "Returns at once how many followers have each answered write, at least.",
-            (_, words) -> replicas(words),
+            (_, args) -> waitReply(args),
             CommandTrait.NO_CLUSTER);
   }
 
@@ -143,7 +143,7 @@ final class ServerSettings {
    */
   private SortedMap<String, String> fixedSettings() {
     SortedMap<String, String> fixed = new TreeMap<>(settings);
-    fixed.put("proto-max-bulk-len", Integer.toString(host.gate().maxValueBytes()));
+    fixed.put("proto-max-bulk-len", Integer.toString(host.admission().maxValueBytes()));
     return fixed;
   }
 
@@ -183,11 +183,11 @@ final class ServerSettings {
     if (pairs.size() % 2 != 0) {
       throw Errors.syntax();
     }
-    Map<String, ByteString> ofSlowLog = new HashMap<>();
+    Map<String, ByteString> slowLogSettings = new HashMap<>();
     for (int i = 0; i < pairs.size(); i += 2) {
       String name = pairs.get(i).toStringUtf8().toLowerCase(Locale.ROOT);
       if (slowLog.settings().containsKey(name)) {
-        ofSlowLog.put(name, pairs.get(i + 1));
+        slowLogSettings.put(name, pairs.get(i + 1));
         continue;
       }
       if (name.equals(TRACKED_KEYS)) {
@@ -207,26 +207,26 @@ final class ServerSettings {
         throw Errors.quoting(
             "ERR Unknown option or number of arguments for CONFIG SET - '", pairs.get(i), "'");
       }
-      String wanted = pairs.get(i + 1).toStringUtf8();
+      String requested = pairs.get(i + 1).toStringUtf8();
       if (name.equals(NotificationConfig.NAME)) {
         events = pairs.get(i + 1);
-      } else if (!fixed.equalsIgnoreCase(wanted)
-          && !(name.equals(MAX_MEMORY) && wanted.equals(maxMemory(client)))) {
+      } else if (!fixed.equalsIgnoreCase(requested)
+          && !(name.equals(MAX_MEMORY) && requested.equals(maxMemory(client)))) {
         String value = name.equals(MAX_MEMORY) ? maxMemory(client) : fixed;
         throw new CommandError(failure(name, "it is fixed at '" + value + "' in Flotilla"));
       }
     }
     limitTrackedKeys(client, trackedKeys);
-    CompletableFuture<Reply> first =
-        ofSlowLog.isEmpty()
+    CompletableFuture<Reply> slowLogResult =
+        slowLogSettings.isEmpty()
             ? CompletableFuture.completedFuture(Reply.OK)
-            : slowLog.set(client, ofSlowLog);
+            : slowLog.set(client, slowLogSettings);
     if (events == null) {
-      return first;
+      return slowLogResult;
     }
-    return first.thenCombine(
+    return slowLogResult.thenCombine(
         NotificationConfig.set(clients, engine.get().notifications(), client, events),
-        (one, other) -> one.equals(Reply.OK) ? other : one);
+        (slowLogReply, eventsReply) -> slowLogReply.equals(Reply.OK) ? eventsReply : slowLogReply);
   }
 
   static String failure(String name, String reason) {
@@ -238,35 +238,35 @@ final class ServerSettings {
     if (count == tracked.maxKeys()) {
       return;
     }
-    if (!client.identity.has(Level.OPERATE)) {
+    if (!client.identity.hasPrivilege(Privilege.OPERATE)) {
       throw new CommandError(failure(TRACKED_KEYS, "a change needs the privilege operate"));
     }
     Permit permit = client.identity.permit();
-    if (permit.audit().refuses()) {
+    if (permit.audit().mustRejectActions()) {
       throw new CommandError("TRYAGAIN the audit log cannot be written");
     }
-    permit.audit().admin(permit.caller(), "redis config set", TRACKED_KEYS + " " + count);
+    permit.audit().logAdminAction(permit.caller(), "redis config set", TRACKED_KEYS + " " + count);
     tracked.setMaxKeys(count);
   }
 
-  private Reply replicas(List<ByteString> words) {
-    var _ = Arguments.integer(words.get(1));
-    var _ = Pops.timeoutOfMillis(words.get(2));
-    return followers();
+  private Reply waitReply(List<ByteString> args) {
+    var _ = Arguments.integer(args.get(1));
+    var _ = Pops.parseTimeoutMillis(args.get(2));
+    return guaranteedFollowers();
   }
 
-  private Reply disks(List<ByteString> words) {
-    var _ = Arguments.integer(words.get(1), 0, 1);
-    var _ = Arguments.count(words.get(2));
-    var _ = Pops.timeoutOfMillis(words.get(3));
-    return Reply.array(Reply.ONE, followers());
+  private Reply waitAofReply(List<ByteString> args) {
+    var _ = Arguments.integer(args.get(1), 0, 1);
+    var _ = Arguments.count(args.get(2));
+    var _ = Pops.parseTimeoutMillis(args.get(3));
+    return Reply.array(Reply.ONE, guaranteedFollowers());
   }
 
   /**
    * Returns the number of followers that are guaranteed to have each acknowledged write. A write is
    * acknowledged once a majority has it, and nothing is known about the other voters.
    */
-  private Reply followers() {
+  private Reply guaranteedFollowers() {
     return Reply.integer(
         host.router().groups().stream()
             .filter(group -> group.kind() == GroupKind.KV)

@@ -5,9 +5,9 @@ import static dev.flotilla.redis.command.CommandFlag.LOADING;
 import static dev.flotilla.redis.command.CommandFlag.STALE;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.balancer.access.Level;
 import dev.flotilla.balancer.access.Permissions;
-import dev.flotilla.balancer.gate.Permit;
+import dev.flotilla.balancer.access.Privilege;
+import dev.flotilla.balancer.admission.Permit;
 import dev.flotilla.balancer.load.CallerProtocol;
 import dev.flotilla.balancer.load.ClusterLoad;
 import dev.flotilla.balancer.load.KeyNames;
@@ -43,7 +43,7 @@ import java.util.function.Supplier;
 final class SlowLogCommands {
   private static final String SLOWER_THAN = "slowlog-log-slower-than";
   private static final String MAX_LENGTH = "slowlog-max-len";
-  private static final int USUAL_COUNT = 10;
+  private static final int DEFAULT_COUNT = 10;
   private static final CommandFlag[] FLAGS = {ADMIN, LOADING, STALE};
 
   private final ClusterLoad load;
@@ -54,19 +54,19 @@ final class SlowLogCommands {
 
   void register(LocalCommands local) {
     local.table().group(CommandGroup.SERVER).container("SLOWLOG", "Shows slow commands.");
-    local.addWaiting(
+    local.addAsync(
         "SLOWLOG|GET [count]",
         -2,
         "Returns the newest slow commands of all balancers, with their keys and without values.",
         this::get,
         FLAGS);
-    local.addWaiting(
+    local.addAsync(
         "SLOWLOG|LEN",
         2,
         "Returns the number of slow commands that are kept.",
         (client, _) -> entriesFor(client).thenApply(entries -> Reply.integer(entries.size())),
         FLAGS);
-    local.addWaiting(
+    local.addAsync(
         "SLOWLOG|RESET",
         2,
         "Empties the slow log of all balancers.",
@@ -74,18 +74,15 @@ final class SlowLogCommands {
         FLAGS);
   }
 
-  private CompletableFuture<Reply> get(RedisClient client, List<ByteString> words) {
-    if (words.size() > 3) {
-      throw Errors.subcommandSyntax(words);
+  private CompletableFuture<Reply> get(RedisClient client, List<ByteString> args) {
+    if (args.size() > 3) {
+      throw Errors.subcommandSyntax(args);
     }
     long count =
-        words.size() == 2
-            ? USUAL_COUNT
+        args.size() == 2
+            ? DEFAULT_COUNT
             : Arguments.integer(
-                words.get(2),
-                -1,
-                Long.MAX_VALUE,
-                "ERR count should be greater than or equal to -1");
+                args.get(2), -1, Long.MAX_VALUE, "ERR count should be greater than or equal to -1");
     Permissions reader = client.identity.permit().permissions();
     return entriesFor(client)
         .thenApply(entries ->
@@ -97,9 +94,9 @@ final class SlowLogCommands {
   }
 
   private CompletableFuture<List<SlowEntry>> entriesFor(RedisClient client) {
-    boolean seesAll = client.identity.has(Level.OBSERVE);
+    boolean seesAll = client.identity.hasPrivilege(Privilege.OBSERVE);
     String user = client.identity.user();
-    return load.slow()
+    return load.fetchSlowLog()
         .thenApply(slow ->
             slow.entries().stream()
                 .filter(entry -> entry.getProtocol().equals(CallerProtocol.REDIS.text()))
@@ -109,32 +106,34 @@ final class SlowLogCommands {
 
   /** Formats an entry for SLOWLOG GET. Client libraries expect exactly these six fields. */
   private static Reply replyOf(SlowEntry entry, Permissions reader) {
-    List<Reply> words = new ArrayList<>();
-    for (String word : entry.getCommand().toUpperCase(Locale.ROOT).split(" ", 2)) {
-      words.add(Reply.bulk(word));
+    List<Reply> args = new ArrayList<>();
+    for (String arg : entry.getCommand().toUpperCase(Locale.ROOT).split(" ", 2)) {
+      args.add(Reply.bulk(arg));
     }
     if (!entry.getScript().isEmpty()) {
-      words.add(Reply.bulk(entry.getScript()));
-      words.add(Reply.bulk(Integer.toString(entry.getKeyCount())));
+      args.add(Reply.bulk(entry.getScript()));
+      args.add(Reply.bulk(Integer.toString(entry.getKeyCount())));
     }
     for (ByteString key : entry.getKeysList()) {
-      words.add(
-          KeyNames.mayRead(reader, key) ? Reply.bulk(inDatabase(key)) : Reply.bulk("(hidden)"));
+      args.add(
+          KeyNames.mayRead(reader, key)
+              ? Reply.bulk(stripDatabasePrefix(key))
+              : Reply.bulk("(hidden)"));
     }
-    if (entry.getArguments() > words.size()) {
-      words.add(Reply.bulk("... (" + (entry.getArguments() - words.size()) + " more arguments)"));
+    if (entry.getArguments() > args.size()) {
+      args.add(Reply.bulk("... (" + (entry.getArguments() - args.size()) + " more arguments)"));
     }
     return Reply.array(
         Reply.integer(entry.getId()),
         Reply.integer(TimeUnit.MICROSECONDS.toSeconds(entry.getId())),
         Reply.integer(entry.getMicros()),
-        Reply.array(words),
+        Reply.array(args),
         Reply.bulk(entry.getConnection()),
         Reply.bulk(entry.getConnectionName()));
   }
 
   /** Strips the database prefix from a stored key. */
-  private static ByteString inDatabase(ByteString stored) {
+  private static ByteString stripDatabasePrefix(ByteString stored) {
     int slash = RedisKeys.ROOT.size();
     while (slash < stored.size() && stored.byteAt(slash) != '/') {
       slash++;
@@ -144,16 +143,16 @@ final class SlowLogCommands {
 
   /** Returns the slow log's settings for CONFIG GET. */
   Map<String, String> settings() {
-    SlowSettings now = load.settings().current();
+    SlowSettings current = load.settings().current();
     return Map.of(
-        SLOWER_THAN, Long.toString(now.getSlowerThanMicros()),
-        MAX_LENGTH, Integer.toString(now.getMaxEntries()));
+        SLOWER_THAN, Long.toString(current.getSlowerThanMicros()),
+        MAX_LENGTH, Integer.toString(current.getMaxEntries()));
   }
 
   /** Applies CONFIG SET. The map's keys are those of {@link #settings}. */
-  CompletableFuture<Reply> set(RedisClient client, Map<String, ByteString> wanted) {
-    Optional<Long> micros = number(wanted, SLOWER_THAN, -1, Long.MAX_VALUE);
-    Optional<Long> length = number(wanted, MAX_LENGTH, 0, SlowEntries.MAX_ENTRIES);
+  CompletableFuture<Reply> set(RedisClient client, Map<String, ByteString> requested) {
+    Optional<Long> micros = number(requested, SLOWER_THAN, -1, Long.MAX_VALUE);
+    Optional<Long> length = number(requested, MAX_LENGTH, 0, SlowEntries.MAX_ENTRIES);
     return change(
         client,
         "config|set",
@@ -166,15 +165,15 @@ final class SlowLogCommands {
   }
 
   private static Optional<Long> number(
-      Map<String, ByteString> wanted, String name, long min, long max) {
-    String failed = "ERR CONFIG SET failed (possibly related to argument '" + name + "') - ";
-    return Optional.ofNullable(wanted.get(name))
-        .map(word -> {
+      Map<String, ByteString> requested, String name, long min, long max) {
+    String errorPrefix = "ERR CONFIG SET failed (possibly related to argument '" + name + "') - ";
+    return Optional.ofNullable(requested.get(name))
+        .map(arg -> {
           long value =
-              Arguments.integer(word, failed + "argument couldn't be parsed into an integer");
+              Arguments.integer(arg, errorPrefix + "argument couldn't be parsed into an integer");
           if (value < min || value > max) {
             throw new CommandError(
-                failed + "argument must be between " + min + " and " + max + " inclusive");
+                errorPrefix + "argument must be between " + min + " and " + max + " inclusive");
           }
           return value;
         });
@@ -183,14 +182,14 @@ final class SlowLogCommands {
   private static CompletableFuture<Reply> change(
       RedisClient client, String command, Supplier<CompletableFuture<SlowSettings>> change) {
     Permit permit = client.identity.permit();
-    String audited = ClientIdentity.auditName(command);
-    if (!client.identity.has(Level.OPERATE)) {
-      permit.audit().denied(permit.caller(), audited, List.of());
+    String auditName = ClientIdentity.auditName(command);
+    if (!client.identity.hasPrivilege(Privilege.OPERATE)) {
+      permit.audit().logDenial(permit.caller(), auditName, List.of());
       throw new CommandError(
           "NOPERM this user has no permissions to run the '%s' command; it needs the level operate"
               .formatted(command));
     }
-    if (permit.audit().refuses()) {
+    if (permit.audit().mustRejectActions()) {
       throw new CommandError("TRYAGAIN the audit log cannot be written");
     }
     return change
@@ -201,10 +200,10 @@ final class SlowLogCommands {
               cause == null
                   ? SlowLogSettings.describe(settings)
                   : String.valueOf(cause.getMessage());
-          permit.audit().admin(permit.caller(), audited, outcome);
+          permit.audit().logAdminAction(permit.caller(), auditName, outcome);
           return switch (cause) {
             case null -> Reply.OK;
-            case MetaException meta when meta.isUnknown() -> EngineErrors.timeout(outcome);
+            case MetaException meta when meta.isOutcomeUnknown() -> EngineErrors.timeout(outcome);
             case MetaException _ -> EngineErrors.tryAgain(outcome);
             case RefusedChange _ -> Reply.error("ERR " + outcome);
             default -> throw new CompletionException(cause);

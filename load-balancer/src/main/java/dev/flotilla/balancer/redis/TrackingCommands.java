@@ -29,14 +29,14 @@ final class TrackingCommands {
 
   private static final int MAX_PREFIXES = 1_024;
   private static final int MAX_PREFIX_BYTES = 64 << 10;
-  private static final CommandFlag[] PLAIN = {
+  private static final CommandFlag[] DEFAULT_FLAGS = {
     CommandFlag.NOSCRIPT, CommandFlag.LOADING, CommandFlag.STALE
   };
 
   /** The options of CLIENT TRACKING. */
   private static final class Request {
     final List<ByteString> prefixes = new ArrayList<>();
-    final Set<TrackingMode.Choice> choices = EnumSet.noneOf(TrackingMode.Choice.class);
+    final Set<TrackingMode.Scope> choices = EnumSet.noneOf(TrackingMode.Scope.class);
     boolean noLoop;
     @Nullable Long redirect;
 
@@ -51,9 +51,9 @@ final class TrackingCommands {
           prefixes.add(ByteString.copyFrom(options.next().toByteArray()));
         } else {
           switch (options.keyword()) {
-            case "BCAST" -> choices.add(TrackingMode.Choice.BROADCAST);
-            case "OPTIN" -> choices.add(TrackingMode.Choice.OPT_IN);
-            case "OPTOUT" -> choices.add(TrackingMode.Choice.OPT_OUT);
+            case "BCAST" -> choices.add(TrackingMode.Scope.BROADCAST);
+            case "OPTIN" -> choices.add(TrackingMode.Scope.OPT_IN);
+            case "OPTOUT" -> choices.add(TrackingMode.Scope.OPT_OUT);
             case "NOLOOP" -> noLoop = true;
             default -> throw Errors.syntax();
           }
@@ -64,14 +64,14 @@ final class TrackingCommands {
     /**
      * Validates the options and returns the resulting tracking mode.
      *
-     * @param present the connection's current mode, or null if tracking is off
+     * @param current the connection's current mode, or null if tracking is off
      */
-    TrackingMode mode(@Nullable TrackingMode present) {
-      boolean broadcast = choices.contains(TrackingMode.Choice.BROADCAST);
+    TrackingMode mode(@Nullable TrackingMode current) {
+      boolean broadcast = choices.contains(TrackingMode.Scope.BROADCAST);
       if (!broadcast && !prefixes.isEmpty()) {
         throw new CommandError("ERR PREFIX option requires BCAST mode to be enabled");
       }
-      if (present != null && broadcast != (present.choice() == TrackingMode.Choice.BROADCAST)) {
+      if (current != null && broadcast != (current.scope() == TrackingMode.Scope.BROADCAST)) {
         throw cannotSwitch("BCAST mode on/off");
       }
       if (choices.size() > 1) {
@@ -80,16 +80,16 @@ final class TrackingCommands {
                 ? "ERR OPTIN and OPTOUT are not compatible with BCAST"
                 : "ERR You can't specify both OPTIN mode and OPTOUT mode");
       }
-      TrackingMode.Choice choice = choices.stream().findAny().orElse(TrackingMode.Choice.ALL_READS);
-      if (present != null
-          && choice != present.choice()
-          && choice != TrackingMode.Choice.ALL_READS
-          && present.choice() != TrackingMode.Choice.ALL_READS) {
+      TrackingMode.Scope choice = choices.stream().findAny().orElse(TrackingMode.Scope.ALL_READS);
+      if (current != null
+          && choice != current.scope()
+          && choice != TrackingMode.Scope.ALL_READS
+          && current.scope() != TrackingMode.Scope.ALL_READS) {
         throw cannotSwitch("OPTIN/OPTOUT mode");
       }
       NavigableSet<ByteString> all = new TreeSet<>(ByteString.unsignedLexicographicalComparator());
-      if (present != null) {
-        all.addAll(present.prefixes());
+      if (current != null) {
+        all.addAll(current.prefixes());
       }
       if (broadcast) {
         addPrefixes(all);
@@ -143,43 +143,43 @@ final class TrackingCommands {
 
   void register(LocalCommands local) {
     local.table().group(CommandGroup.CONNECTION);
-    local.addWaiting(
+    local.addAsync(
         "CLIENT|TRACKING (ON | OFF) [REDIRECT client-id] [PREFIX prefix [PREFIX prefix ...]] [BCAST] [OPTIN] [OPTOUT] [NOLOOP]",
         -3,
         "Has the connection told when keys change that it has read, or that have a prefix.",
         this::tracking,
-        PLAIN);
+        DEFAULT_FLAGS);
     local.add(
         "CLIENT|CACHING (YES | NO)",
         3,
         "Makes the next command an exception to OPTIN or OPTOUT.",
         TrackingCommands::caching,
-        PLAIN);
+        DEFAULT_FLAGS);
     local.add(
         "CLIENT|GETREDIR",
         2,
         "Returns the id of the connection that gets this one's invalidations.",
         (client, _) -> Reply.integer(redirectOf(client)),
-        PLAIN);
+        DEFAULT_FLAGS);
     local.add(
         "CLIENT|TRACKINGINFO",
         2,
         "Describes how the connection tracks keys.",
         (client, _) -> describe(client),
-        PLAIN);
+        DEFAULT_FLAGS);
   }
 
-  private CompletableFuture<Reply> tracking(RedisClient client, List<ByteString> words) {
-    Request request = new Request(new Options(words, 3));
-    if (Arguments.is(words.get(2), "OFF")) {
+  private CompletableFuture<Reply> tracking(RedisClient client, List<ByteString> args) {
+    Request request = new Request(new Options(args, 3));
+    if (Arguments.is(args.get(2), "OFF")) {
       client.session.tracking().turnOff();
       return CompletableFuture.completedFuture(Reply.OK);
     }
-    if (!Arguments.is(words.get(2), "ON")) {
+    if (!Arguments.is(args.get(2), "ON")) {
       throw Errors.syntax();
     }
-    if (!clients.host().hasLevel(Levels.V0_5)) {
-      return CompletableFuture.completedFuture(clients.host().levelError(Levels.V0_5));
+    if (!clients.host().hasFeatureLevel(Levels.V0_5)) {
+      return CompletableFuture.completedFuture(clients.host().featureLevelError(Levels.V0_5));
     }
     SessionTracking tracking = client.session.tracking();
     TrackingMode mode = request.mode(tracking.mode());
@@ -188,10 +188,10 @@ final class TrackingCommands {
       return tracking.turnOn(mode, null).thenApply(_ -> Reply.OK);
     }
     // Invalidations may be redirected only to a connection of the same user.
-    String login = client.identity.login();
+    String login = client.identity.principalName();
     return clients
-        .<SessionTracking>ask(other ->
-            other.id == id && Objects.equals(other.identity.login(), login)
+        .<SessionTracking>collect(other ->
+            other.id == id && Objects.equals(other.identity.principalName(), login)
                 ? other.session.tracking()
                 : null)
         .thenComposeAsync(
@@ -205,23 +205,23 @@ final class TrackingCommands {
         .thenApply(_ -> Reply.OK);
   }
 
-  private static Reply caching(RedisClient client, List<ByteString> words) {
+  private static Reply caching(RedisClient client, List<ByteString> args) {
     TrackingMode mode = client.session.tracking().mode();
     if (mode == null) {
       throw new CommandError(
           "ERR CLIENT CACHING can be called only when the client is in tracking mode with OPTIN or OPTOUT mode enabled");
     }
-    String answer = Arguments.keyword(words.get(2));
-    boolean yes = answer.equals("YES");
-    if (!yes && !answer.equals("NO")) {
+    String option = Arguments.keyword(args.get(2));
+    boolean yes = option.equals("YES");
+    if (!yes && !option.equals("NO")) {
       throw Errors.syntax();
     }
-    if (mode.choice() != (yes ? TrackingMode.Choice.OPT_IN : TrackingMode.Choice.OPT_OUT)) {
+    if (mode.scope() != (yes ? TrackingMode.Scope.OPT_IN : TrackingMode.Scope.OPT_OUT)) {
       throw new CommandError(
           "ERR CLIENT CACHING %s is only valid when tracking is enabled in %s mode."
-              .formatted(answer, yes ? "OPTIN" : "OPTOUT"));
+              .formatted(option, yes ? "OPTIN" : "OPTOUT"));
     }
-    client.session.tracking().chooseNext();
+    client.session.tracking().setCachingOverride();
     return Reply.OK;
   }
 
@@ -240,11 +240,11 @@ final class TrackingCommands {
     return mode == null
         ? ""
         : "t"
-            + (isBroken(client) ? "R" : "")
-            + (mode.choice() == TrackingMode.Choice.BROADCAST ? "B" : "");
+            + (isRedirectBroken(client) ? "R" : "")
+            + (mode.scope() == TrackingMode.Scope.BROADCAST ? "B" : "");
   }
 
-  private static boolean isBroken(RedisClient client) {
+  private static boolean isRedirectBroken(RedisClient client) {
     Tracker.Redirect to = client.session.tracking().redirect();
     return to != null && to.inbox().isClosed();
   }
@@ -253,18 +253,18 @@ final class TrackingCommands {
     TrackingMode mode = client.session.tracking().mode();
     List<String> flags = new ArrayList<>(List.of(mode == null ? "off" : "on"));
     if (mode != null) {
-      boolean chosen = client.session.tracking().isNextChosen();
+      boolean cachingRequested = client.session.tracking().hasCachingOverride();
       flags.addAll(
-          switch (mode.choice()) {
+          switch (mode.scope()) {
             case ALL_READS -> List.of();
             case BROADCAST -> List.of("bcast");
-            case OPT_IN -> chosen ? List.of("optin", "caching-yes") : List.of("optin");
-            case OPT_OUT -> chosen ? List.of("optout", "caching-no") : List.of("optout");
+            case OPT_IN -> cachingRequested ? List.of("optin", "caching-yes") : List.of("optin");
+            case OPT_OUT -> cachingRequested ? List.of("optout", "caching-no") : List.of("optout");
           });
       if (mode.noLoop()) {
         flags.add("noloop");
       }
-      if (isBroken(client)) {
+      if (isRedirectBroken(client)) {
         flags.add("broken_redirect");
       }
     }

@@ -13,10 +13,10 @@ import java.util.concurrent.TimeoutException;
  * The thread pools that run Redis scripts and large commands off the event loop. Idle threads are
  * terminated.
  *
- * @param brief the pool for tasks that take a fraction of a second
- * @param lengthy the pool for long-running tasks, so that they do not delay the short ones
+ * @param shortTasks the pool for tasks that take a fraction of a second
+ * @param longTasks the pool for long-running tasks, so that they do not delay the short ones
  */
-record WorkerThreads(ExecutorService brief, ExecutorService lengthy)
+record WorkerThreads(ExecutorService shortTasks, ExecutorService longTasks)
     implements Workers, AutoCloseable {
   /**
    * The maximum time that a worker waits for a read. This far exceeds the read's own timeout, so
@@ -32,12 +32,12 @@ record WorkerThreads(ExecutorService brief, ExecutorService lengthy)
     Runtime runtime = Runtime.getRuntime();
     // A long-running script may use 64 MiB, and together they should use at most a quarter of the
     // heap.
-    long fitting = runtime.maxMemory() / (256 << 20);
+    long maxThreadsForHeap = runtime.maxMemory() / (256 << 20);
     return new WorkerThreads(
         pool(
             "redis-script-",
-            Math.clamp(Math.min(runtime.availableProcessors() / 2, fitting), 2, 4)),
-        pool("redis-lengthy-", Math.clamp(fitting, 2, 8)));
+            Math.clamp(Math.min(runtime.availableProcessors() / 2, maxThreadsForHeap), 2, 4)),
+        pool("redis-lengthy-", Math.clamp(maxThreadsForHeap, 2, 8)));
   }
 
   private static ExecutorService pool(String name, int threads) {
@@ -67,7 +67,7 @@ record WorkerThreads(ExecutorService brief, ExecutorService lengthy)
 
   @Override
   public void close() {
-    brief.shutdownNow();
-    lengthy.shutdownNow();
+    shortTasks.shutdownNow();
+    longTasks.shutdownNow();
   }
 }

@@ -9,7 +9,7 @@
  *
  * <p>For backpressure, a connection stops reading when admission control has no capacity for its
  * commands and unsent replies. The size of a reply is not known in advance, so replies may exceed
- * their memory reservation. {@link dev.flotilla.balancer.redis.SpareMemory} bounds that excess.
+ * their memory reservation. {@link dev.flotilla.balancer.redis.OverflowMemory} bounds that excess.
  */
 @NullMarked
 package dev.flotilla.balancer.redis;

@@ -1,9 +1,9 @@
 package dev.flotilla.balancer.sizes;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.balancer.admission.Permit;
 import dev.flotilla.balancer.calls.CallHeaders;
 import dev.flotilla.balancer.calls.KvCalls;
-import dev.flotilla.balancer.gate.Permit;
 import dev.flotilla.balancer.http.ChunkedBody;
 import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.JsonBody;
@@ -44,7 +44,7 @@ public final class SizesApi {
       Set.of("prefix", "start", "end", "depth", "limit", "largest", "progress");
 
   private final KvCalls calls;
-  private final WalkTurns turns;
+  private final SizeScanScheduler scheduler;
 
   /**
    * Creates the endpoint.
@@ -54,7 +54,8 @@ public final class SizesApi {
    */
   public SizesApi(KvCalls calls, IntSupplier floorPercent) {
     this.calls = calls;
-    this.turns = new WalkTurns(calls.service(), System::nanoTime, KvCalls::after, floorPercent);
+    this.scheduler =
+        new SizeScanScheduler(calls.service(), System::nanoTime, KvCalls::schedule, floorPercent);
   }
 
   public Route route() {
@@ -65,51 +66,53 @@ public final class SizesApi {
     QueryString query = QueryString.parse(request.query(), PARAMETERS);
     ByteString prefix = key(query, "prefix");
     ByteString end = key(query, "end");
-    KeyInterval asked =
+    KeyInterval requested =
         KeyInterval.ofPrefix(prefix)
             .intersect(new KeyInterval(key(query, "start"), end.isEmpty() ? null : end));
     Permit permit = request.permit();
     List<KeyInterval> ranges =
         permit.permissions().readable().stream()
-            .map(asked::intersect)
+            .map(requested::intersect)
             .filter(keys -> !keys.isEmpty())
             .toList();
-    SizeWalk.Scope scope =
-        new SizeWalk.Scope(
+    SizeScan.Scope scope =
+        new SizeScan.Scope(
             prefix,
             ranges,
             number(query, "depth", 1, MAX_DEPTH, 1),
             number(query, "largest", 0, MAX_LARGEST, DEFAULT_LARGEST));
-    boolean restricted = !asked.isEmpty() && !ranges.equals(List.of(asked));
+    boolean restricted = !requested.isEmpty() && !ranges.equals(List.of(requested));
     SizesDocument document =
         new SizesDocument(prefix, number(query, "limit", 1, MAX_LIMIT, DEFAULT_LIMIT), restricted);
     Call call = new Call(permit, scope, document, query.flag("progress"));
     CallOptions options = new CallOptions(CallHeaders.parse(request).timeoutNanos(), null);
 
     KvAnswer.Failed refused =
-        permit.decideSizes(restricted && ranges.isEmpty() ? List.of(asked) : ranges);
+        permit.authorizeSizes(restricted && ranges.isEmpty() ? List.of(requested) : ranges);
     if (refused != null) {
       throw calls.problem(refused);
     }
-    if (!permit.tryReserve(SizeTally.MAX_BYTES)) {
+    if (!permit.tryReserve(SizeAccumulator.MAX_BYTES)) {
       throw HttpProblem.overloaded("there is no memory for one more count of sizes");
     }
-    CompletableFuture<Optional<KvAnswer.Failed>> walked = turns.run(call.walk, options, call);
-    request.onHangUp(() -> walked.complete(Optional.of(ended("the connection was closed"))));
-    var _ = walked.whenComplete(call::finish);
+    CompletableFuture<Optional<KvAnswer.Failed>> scanResult =
+        scheduler.run(call.scan, options, call);
+    request.onDisconnect(
+        () -> scanResult.complete(Optional.of(aborted("the connection was closed"))));
+    var _ = scanResult.whenComplete(call::finish);
     return call.response;
   }
 
   private ByteString key(QueryString query, String name) {
     ByteString key = ByteString.copyFrom(query.bytes(name));
-    if (key.size() > calls.gate().limits().maxKeyBytes()) {
+    if (key.size() > calls.admission().limits().maxKeyBytes()) {
       throw HttpProblem.tooLarge(name + " is longer than any key");
     }
     return key;
   }
 
-  private static int number(QueryString query, String name, int min, int max, int absent) {
-    String text = query.text(name).orElse(Integer.toString(absent));
+  private static int number(QueryString query, String name, int min, int max, int defaultValue) {
+    String text = query.text(name).orElse(Integer.toString(defaultValue));
     int number = text.matches("[0-9]{1,9}") ? Integer.parseInt(text) : -1;
     if (number < min || number > max) {
       throw HttpProblem.badRequest(name + " must be " + min + " to " + max);
@@ -117,7 +120,7 @@ public final class SizesApi {
     return number;
   }
 
-  private static KvAnswer.Failed ended(String reason) {
+  private static KvAnswer.Failed aborted(String reason) {
     return KvAnswer.Failed.notApplied(0, 0, FailureCode.FORBIDDEN, reason);
   }
 
@@ -125,8 +128,8 @@ public final class SizesApi {
    * A request in progress. The response headers are delayed until the first line of output, so that
    * an early failure gets a proper HTTP status.
    */
-  private final class Call implements WalkTurns.Observer {
-    final SizeWalk walk;
+  private final class Call implements SizeScanScheduler.Observer {
+    final SizeScan scan;
     final CompletableFuture<WebResponse> response = new CompletableFuture<>();
     private final Permit permit;
     private final List<KeyInterval> ranges;
@@ -138,8 +141,8 @@ public final class SizesApi {
     private long reportedNanos = System.nanoTime();
     private boolean finished;
 
-    Call(Permit permit, SizeWalk.Scope scope, SizesDocument document, boolean withProgress) {
-      this.walk = new SizeWalk(scope);
+    Call(Permit permit, SizeScan.Scope scope, SizesDocument document, boolean withProgress) {
+      this.scan = new SizeScan(scope);
       this.permit = permit;
       this.ranges = scope.ranges();
       this.document = document;
@@ -149,20 +152,20 @@ public final class SizesApi {
     @Override
     public synchronized KvAnswer.@Nullable Failed beforeRound() {
       if (!ranges.stream().allMatch(permit.permissions()::mayRead)) {
-        return ended("the permission was revoked");
+        return aborted("the permission was revoked");
       }
       long now = System.nanoTime();
       if (withProgress && !finished && now - reportedNanos >= PROGRESS_NANOS && lines.isReady()) {
         reportedNanos = now;
-        writeLine(SizesDocument.progress(walk.progress(), walk.tally().total()));
+        writeLine(SizesDocument.progress(scan.progress(), scan.accumulator().total()));
       }
       return null;
     }
 
-    synchronized void finish(Optional<KvAnswer.Failed> failure, @Nullable Throwable bug) {
+    synchronized void finish(Optional<KvAnswer.Failed> failure, @Nullable Throwable error) {
       finished = true;
-      if (bug == null && failure.isEmpty()) {
-        ObjectNode sums = document.of(walk.tally());
+      if (error == null && failure.isEmpty()) {
+        ObjectNode sums = document.toJson(scan.accumulator());
         if (withProgress) {
           writeLastLine(sums);
         } else {
@@ -171,11 +174,11 @@ public final class SizesApi {
         return;
       }
       HttpProblem problem =
-          bug == null
+          error == null
               ? calls.problem(failure.orElseThrow())
               : HttpProblem.internal(WebResponse.ResponseMeta.NONE, "an unexpected error happened");
-      if (bug != null) {
-        log.error("counting sizes failed unexpectedly", bug);
+      if (error != null) {
+        log.error("counting sizes failed unexpectedly", error);
       }
       if (!response.completeExceptionally(problem)) {
         writeLastLine(SizesDocument.error(problem));

@@ -18,35 +18,36 @@ record SizesDocument(ByteString prefix, int limit, boolean restricted) {
   /** The maximum total size of the listed sub-prefixes. The list is truncated at this size. */
   private static final int MAX_NAMES_BYTES = 512 << 10;
 
-  ObjectNode of(SizeTally tally) {
-    ObjectNode json = amount(named(JsonBody.object(), "prefix", prefix), tally.total());
+  ObjectNode toJson(SizeAccumulator accumulator) {
+    ObjectNode json = putTotals(putName(JsonBody.object(), "prefix", prefix), accumulator.total());
     json.put("restricted", restricted);
     ArrayNode folders = json.putArray("folders");
-    Amount others = tally.total().minus(tally.direct());
+    KeyTotals others = accumulator.total().minus(accumulator.direct());
     int namesBytes = 0;
-    for (SizeTally.Folder folder : tally.folders(limit)) {
-      ByteString name = prefix.concat(folder.name());
+    for (SizeAccumulator.PrefixEntry entry : accumulator.prefixes(limit)) {
+      ByteString name = prefix.concat(entry.name());
       namesBytes += name.size();
       if (namesBytes > MAX_NAMES_BYTES) {
         break;
       }
-      amount(named(folders.addObject(), "prefix", name), folder.amount())
-          .put("exact", folder.lostBytes() == 0);
-      others = others.minus(folder.amount());
+      putTotals(putName(folders.addObject(), "prefix", name), entry.totals())
+          .put("exact", entry.maxErrorBytes() == 0);
+      others = others.minus(entry.totals());
     }
-    amount(json.putObject("otherFolders"), others);
-    amount(json.putObject("direct"), tally.direct());
+    putTotals(json.putObject("otherFolders"), others);
+    putTotals(json.putObject("direct"), accumulator.direct());
     ArrayNode largest = json.putArray("largest");
-    for (SizedKey key : tally.largest()) {
-      named(largest.addObject(), "key", key.getKey())
+    for (SizedKey key : accumulator.largest()) {
+      putName(largest.addObject(), "key", key.getKey())
           .put("type", ValueTypes.name(key.getType()))
           .put("bytes", key.getBytes());
     }
     return json;
   }
 
-  static ObjectNode progress(double share, Amount soFar) {
-    return amount(JsonBody.object().put("progress", Math.floor(share * 1_000) / 1_000), soFar);
+  static ObjectNode progress(double fraction, KeyTotals soFar) {
+    return putTotals(
+        JsonBody.object().put("progress", Math.floor(fraction * 1_000) / 1_000), soFar);
   }
 
   static ObjectNode error(HttpProblem problem) {
@@ -58,13 +59,13 @@ record SizesDocument(ByteString prefix, int limit, boolean restricted) {
     return json;
   }
 
-  private static ObjectNode amount(ObjectNode json, Amount amount) {
-    return json.put("keys", amount.keys())
-        .put("bytes", amount.bytes())
-        .put("keysWithTtl", amount.keysWithTtl());
+  private static ObjectNode putTotals(ObjectNode json, KeyTotals totals) {
+    return json.put("keys", totals.keys())
+        .put("bytes", totals.bytes())
+        .put("keysWithTtl", totals.keysWithTtl());
   }
 
-  private static ObjectNode named(ObjectNode json, String field, ByteString name) {
+  private static ObjectNode putName(ObjectNode json, String field, ByteString name) {
     return name.isValidUtf8()
         ? json.put(field, name.toStringUtf8())
         : json.put(field + "Base64", name.toByteArray());

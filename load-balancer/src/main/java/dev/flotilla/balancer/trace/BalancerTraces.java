@@ -32,7 +32,7 @@ public final class BalancerTraces {
     ignoredVariables()
         .forEach((variable, reason) ->
             log.warn("event=trace-setting-ignored variable={} why=\"{}\"", variable, reason));
-    if (!isWanted(BalancerTraces::setting)) {
+    if (!isEnabled(BalancerTraces::setting)) {
       return () -> {};
     }
     try {
@@ -57,7 +57,7 @@ public final class BalancerTraces {
    * @param settings maps a system property's name to its value, or to an empty string if it is not
    *     set
    */
-  static boolean isWanted(UnaryOperator<String> settings) {
+  static boolean isEnabled(UnaryOperator<String> settings) {
     boolean hasEndpoint =
         !settings.apply("otel.exporter.otlp.endpoint").isEmpty()
             || !settings.apply("otel.exporter.otlp.traces.endpoint").isEmpty();
@@ -82,7 +82,7 @@ public final class BalancerTraces {
     BiConsumer<String, String> ignore =
         (property, reason) -> {
           if (!settings.apply(property).isEmpty()) {
-            ignored.put(variable(property), reason);
+            ignored.put(environmentVariable(property), reason);
           }
         };
     for (String property : List.of("otel.metrics.exporter", "otel.logs.exporter")) {
@@ -109,7 +109,7 @@ public final class BalancerTraces {
         }
       }
     }
-    if (!isWanted(settings)) {
+    if (!isEnabled(settings)) {
       for (String property : List.of("otel.traces.exporter", "otel.traces.sampler")) {
         ignore.accept(property, "traces need OTEL_EXPORTER_OTLP_ENDPOINT");
       }
@@ -117,7 +117,7 @@ public final class BalancerTraces {
     return ignored;
   }
 
-  private static String variable(String property) {
+  private static String environmentVariable(String property) {
     return property.toUpperCase(Locale.ROOT).replace('.', '_');
   }
 
@@ -125,7 +125,7 @@ public final class BalancerTraces {
    * Looks up a setting as the SDK does: the system property first, then the environment variable.
    */
   private static String setting(String property) {
-    String variable = System.getenv(variable(property));
+    String variable = System.getenv(environmentVariable(property));
     return System.getProperty(property, variable == null ? "" : variable).strip();
   }
 }

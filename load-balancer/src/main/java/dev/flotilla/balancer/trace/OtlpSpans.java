@@ -27,12 +27,12 @@ final class OtlpSpans implements OperationListener {
   /**
    * The timeout for flushing spans at shutdown, so that an unresponsive collector cannot block it.
    */
-  private static final long LAST_SPANS_MILLIS = 500;
+  private static final long SHUTDOWN_TIMEOUT_MILLIS = 500;
 
   private static final AttributeKey<String> SERVICE_NAME = AttributeKey.stringKey("service.name");
 
   private static final TextMapGetter<TraceParent> HEADERS =
-      (sent, name) -> sent == null ? null : sent.header(name);
+      (traceParent, name) -> traceParent == null ? null : traceParent.header(name);
 
   private final OpenTelemetrySdk sdk;
   private final Tracer tracer;
@@ -64,13 +64,13 @@ final class OtlpSpans implements OperationListener {
                     "none",
                     "otel.propagators",
                     "tracecontext"))
-            .addResourceCustomizer((resource, _) -> named(resource, version))
+            .addResourceCustomizer((resource, _) -> withServiceAttributes(resource, version))
             .build()
             .getOpenTelemetrySdk();
     this.tracer = sdk.getTracer("dev.flotilla.balancer", version);
   }
 
-  private static Resource named(Resource resource, String version) {
+  private static Resource withServiceAttributes(Resource resource, String version) {
     String given = resource.getAttribute(SERVICE_NAME);
     boolean isNamed = given != null && !given.startsWith("unknown_service");
     return (isNamed ? resource.toBuilder() : resource.toBuilder().put(SERVICE_NAME, "flotilla"))
@@ -79,12 +79,13 @@ final class OtlpSpans implements OperationListener {
   }
 
   @Override
-  public void ended(OperationRecord operation) {
-    TraceParent sent = operation.context() instanceof TraceParent headers ? headers : null;
-    if (sent == null && !hasSampler) {
+  public void onOperationEnd(OperationRecord operation) {
+    TraceParent traceParent = operation.context() instanceof TraceParent headers ? headers : null;
+    if (traceParent == null && !hasSampler) {
       return;
     }
-    Context parent = W3CTraceContextPropagator.getInstance().extract(Context.root(), sent, HEADERS);
+    Context parent =
+        W3CTraceContextPropagator.getInstance().extract(Context.root(), traceParent, HEADERS);
     if (!hasSampler && !Span.fromContext(parent).getSpanContext().isSampled()) {
       return;
     }
@@ -97,12 +98,12 @@ final class OtlpSpans implements OperationListener {
             .setStartTimestamp(end.minusNanos(operation.nanos()))
             .startSpan();
     if (span.isRecording()) {
-      describe(operation, span);
+      setAttributes(operation, span);
     }
     span.end(end);
   }
 
-  private void describe(OperationRecord operation, Span span) {
+  private void setAttributes(OperationRecord operation, Span span) {
     TimeSpent time = operation.timeSpent();
     SpanAttributes.of(operation.command(), time.nanos(), time.restarts())
         .forEach((name, value) -> {
@@ -129,6 +130,6 @@ final class OtlpSpans implements OperationListener {
   }
 
   void close() {
-    var _ = sdk.shutdown().join(LAST_SPANS_MILLIS, TimeUnit.MILLISECONDS);
+    var _ = sdk.shutdown().join(SHUTDOWN_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
   }
 }

@@ -59,7 +59,7 @@ public final class ClusterWatch implements AutoCloseable {
   /**
    * The latest copy of the metadata group's topology records, or null until one has been received.
    */
-  private volatile @Nullable MetaCopy recorded;
+  private volatile @Nullable MetaCopy metadata;
 
   /**
    * The parsed topology. It is parsed lazily, because the records change many times per second
@@ -131,7 +131,7 @@ public final class ClusterWatch implements AutoCloseable {
   /**
    * Sets the source of the quotas in each view. This method must be called before {@link #start}.
    */
-  public void showQuotas(Supplier<List<QuotaStatus>> source) {
+  public void setQuotaSource(Supplier<List<QuotaStatus>> source) {
     quotas = source;
   }
 
@@ -139,7 +139,7 @@ public final class ClusterWatch implements AutoCloseable {
    * Sets the source of the balancers in each view. This method must be called before {@link
    * #start}.
    */
-  public void showBalancers(Supplier<List<BalancerSummary>> source) {
+  public void setBalancerSource(Supplier<List<BalancerSummary>> source) {
     balancers = source;
   }
 
@@ -150,27 +150,27 @@ public final class ClusterWatch implements AutoCloseable {
 
   /** The share of the time that background work gets while clients keep the cluster busy. */
   public int backgroundPercent() {
-    ClusterState known = state;
-    return known == null
+    ClusterState current = state;
+    return current == null
         ? BackgroundBudget.DEFAULT_PERCENT
-        : PlacementSettings.of(known.placement()).backgroundPercent();
+        : PlacementSettings.of(current.placement()).backgroundPercent();
   }
 
   /** Updates the copy of the metadata group's topology records. */
-  public void learn(MetaCopy copy) {
-    recorded = copy;
+  public void updateMetadata(MetaCopy copy) {
+    metadata = copy;
   }
 
   /** Fetches a fresh view from the nodes, using the given monitor. */
-  public CompletableFuture<ClusterView> fetchView(ClusterMonitor through) {
-    MetaCopy copy = recorded;
-    ClusterState known = state;
-    if (copy != null && (known == null || known.revision() != copy.revision())) {
-      known = ClusterState.of(copy).orElse(null);
-      state = known;
+  public CompletableFuture<ClusterView> fetchView(ClusterMonitor statusMonitor) {
+    MetaCopy copy = metadata;
+    ClusterState current = state;
+    if (copy != null && (current == null || current.revision() != copy.revision())) {
+      current = ClusterState.of(copy).orElse(null);
+      state = current;
     }
-    return through
-        .fetchRecorded(service.groups(), known)
+    return statusMonitor
+        .fetchRegistered(service.groups(), current)
         .thenApply(view -> view.withQuotas(quotas.get()).withBalancers(balancers.get()));
   }
 
@@ -202,7 +202,7 @@ public final class ClusterWatch implements AutoCloseable {
   /**
    * The number of sharded keys at the last poll, from the most up-to-date replica of each group.
    */
-  public synchronized long keys() {
+  public synchronized long keyCount() {
     return Optional.ofNullable(last).stream()
         .flatMap(snapshot -> snapshot.cluster().groups().stream())
         .filter(group -> group.kind() == GroupKind.KV)
@@ -238,19 +238,19 @@ public final class ClusterWatch implements AutoCloseable {
   /** A subscription; must be closed. */
   public final class Watcher implements AutoCloseable {
     // Guarded by the enclosing instance.
-    private @Nullable Snapshot unseen;
-    private long lastItem;
-    private final List<StatusSample> past;
+    private @Nullable Snapshot pendingSnapshot;
+    private long lastEventId;
+    private final List<StatusSample> initialHistory;
 
-    private Watcher(long lastItem, @Nullable Snapshot first, List<StatusSample> past) {
-      this.lastItem = lastItem;
-      this.unseen = first;
-      this.past = past;
+    private Watcher(long lastEventId, @Nullable Snapshot first, List<StatusSample> initialHistory) {
+      this.lastEventId = lastEventId;
+      this.pendingSnapshot = first;
+      this.initialHistory = initialHistory;
     }
 
     /** The status history before the subscription, oldest first. */
-    public List<StatusSample> past() {
-      return past;
+    public List<StatusSample> initialHistory() {
+      return initialHistory;
     }
 
     /**
@@ -260,15 +260,15 @@ public final class ClusterWatch implements AutoCloseable {
      */
     public Optional<Update> next() throws InterruptedException {
       synchronized (ClusterWatch.this) {
-        while (isOpen() && unseen == null && feed.lastId() <= lastItem) {
+        while (isOpen() && pendingSnapshot == null && feed.lastId() <= lastEventId) {
           ClusterWatch.this.wait();
         }
         if (!isOpen()) {
           return Optional.empty();
         }
-        Update update = new Update(unseen, feed.after(lastItem));
-        lastItem = feed.lastId();
-        unseen = null;
+        Update update = new Update(pendingSnapshot, feed.after(lastEventId));
+        lastEventId = feed.lastId();
+        pendingSnapshot = null;
         return Optional.of(update);
       }
     }
@@ -289,10 +289,10 @@ public final class ClusterWatch implements AutoCloseable {
   /**
    * Subscribes to updates.
    *
-   * @param lastItem the id of the last event that the subscriber has seen, or 0 if there is none
+   * @param lastEventId the id of the last event that the subscriber has seen, or 0 if there is none
    * @return the subscription, or empty if there are too many watchers or this object is closed
    */
-  public Optional<Watcher> watch(long lastItem) {
+  public Optional<Watcher> watch(long lastEventId) {
     Watcher watcher;
     boolean isFirst;
     synchronized (this) {
@@ -304,7 +304,9 @@ public final class ClusterWatch implements AutoCloseable {
       isFirst = watchers.isEmpty();
       watcher =
           new Watcher(
-              lastItem > feed.lastId() ? 0 : lastItem, isFirst ? null : last, history.samples());
+              lastEventId > feed.lastId() ? 0 : lastEventId,
+              isFirst ? null : last,
+              history.samples());
       watchers.add(watcher);
     }
     if (isFirst) {
@@ -337,14 +339,14 @@ public final class ClusterWatch implements AutoCloseable {
     var _ =
         polls
             .start(() -> fetchView(monitor).thenAccept(this::publish))
-            .whenComplete((_, _) -> timer.after(pauseNanos(), () -> pollIfLatest(pollNumber)));
+            .whenComplete((_, _) -> timer.after(intervalNanos(), () -> pollIfLatest(pollNumber)));
   }
 
   private synchronized boolean isWatched() {
     return !watchers.isEmpty();
   }
 
-  private long pauseNanos() {
+  private long intervalNanos() {
     return isWatched() ? INTERVAL_NANOS : IDLE_INTERVAL_NANOS;
   }
 
@@ -359,27 +361,27 @@ public final class ClusterWatch implements AutoCloseable {
 
   private void publish(ClusterView cluster) {
     Diagnosis diagnosis = cluster.diagnosis();
-    ClusterState known = state;
+    ClusterState current = state;
     PlacementReport placement =
-        known != null && known.level() >= Levels.V0_3 && isWatched()
-            ? PlacementReport.of(known, cluster.reports(), cluster.atMillis())
+        current != null && current.level() >= Levels.V0_3 && isWatched()
+            ? PlacementReport.of(current, cluster.reports(), cluster.atMillis())
             : null;
     int restarting =
-        known == null ? 0 : known.restart(cluster.atMillis()).map(Restart::getNode).orElse(0);
-    List<ClusterEvent> seenHere = new ArrayList<>();
+        current == null ? 0 : current.restart(cluster.atMillis()).map(Restart::getNode).orElse(0);
+    List<ClusterEvent> observedEvents = new ArrayList<>();
     synchronized (this) {
       Snapshot snapshot = new Snapshot(cluster, diagnosis, traffic.get(), placement, restarting);
       for (ClusterEvent event : cluster.events()) {
         if (feed.add(event) && event.kind().isObservedExternally()) {
-          seenHere.add(event);
+          observedEvents.add(event);
         }
       }
       history.add(cluster.atMillis(), diagnosis);
       last = snapshot;
-      watchers.forEach(watcher -> watcher.unseen = snapshot);
+      watchers.forEach(watcher -> watcher.pendingSnapshot = snapshot);
       notifyAll();
     }
-    seenHere.forEach(audit);
+    observedEvents.forEach(audit);
     viewListener.accept(cluster);
   }
 

@@ -28,12 +28,12 @@ public final class Feed {
   static final int MAX_DELETIONS = 24;
 
   private final Deque<Item> items = new ArrayDeque<>();
-  private final Set<String> identities = new HashSet<>();
+  private final Set<String> deduplicationKeys = new HashSet<>();
   private long lastId;
 
   /** Adds an event, or returns false if it is a duplicate. */
   synchronized boolean add(ClusterEvent event) {
-    if (!identities.add(identity(event))) {
+    if (!deduplicationKeys.add(deduplicationKey(event))) {
       return false;
     }
     if (event.kind() == ClusterEvent.Kind.MASS_DELETION) {
@@ -45,11 +45,11 @@ public final class Feed {
               .toList();
       if (similar.size() == MAX_DELETIONS) {
         items.remove(similar.getFirst());
-        identities.remove(identity(similar.getFirst().event()));
+        deduplicationKeys.remove(deduplicationKey(similar.getFirst().event()));
       }
     }
     if (items.size() == MAX_ITEMS) {
-      identities.remove(identity(items.removeFirst().event()));
+      deduplicationKeys.remove(deduplicationKey(items.removeFirst().event()));
     }
     items.addLast(new Item(++lastId, event));
     return true;
@@ -72,7 +72,7 @@ public final class Feed {
    * Returns the key by which events are deduplicated. Several nodes report a membership change with
    * the same text and term.
    */
-  private static String identity(ClusterEvent event) {
+  private static String deduplicationKey(ClusterEvent event) {
     return event.kind() == ClusterEvent.Kind.MEMBERS
         ? event.group() + " " + event.term() + " " + event.text()
         : event.kind() + " " + event.node() + " " + event.atMillis() + " " + event.text();

@@ -5,7 +5,7 @@ import dev.flotilla.client.meta.MetaCopy;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.control.GroupCalls;
 import dev.flotilla.control.quota.QuotaStatus;
-import dev.flotilla.control.quota.QuotaSurvey;
+import dev.flotilla.control.quota.QuotaUsageCollector;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateKeys;
 import dev.flotilla.proto.kv.v1.Command;
@@ -31,14 +31,14 @@ public final class QuotaWatch implements AutoCloseable {
 
   private final GroupCalls groups;
   private final RouterEnvironment environment;
-  private final QuotaSurvey survey;
+  private final QuotaUsageCollector survey;
   private final PeriodicTask polls;
 
-  private volatile List<QuotaStatus> last = List.of();
+  private volatile List<QuotaStatus> statuses = List.of();
   private volatile List<Quota> quotas = List.of();
 
   // Guarded by this.
-  private @Nullable MetaCopy newest;
+  private @Nullable MetaCopy latestMetadata;
   private @Nullable ClusterState parsed;
   private long quotasRevision;
   private final Map<ByteString, Integer> unreported = new HashMap<>();
@@ -59,29 +59,29 @@ public final class QuotaWatch implements AutoCloseable {
   public QuotaWatch(GroupCalls groups, RouterEnvironment environment) {
     this.groups = groups;
     this.environment = environment;
-    survey = new QuotaSurvey(groups, environment.ticker());
+    survey = new QuotaUsageCollector(groups, environment.ticker());
     polls = environment.task("quota-use");
   }
 
-  public QuotaSurvey survey() {
+  public QuotaUsageCollector survey() {
     return survey;
   }
 
   /**
    * Returns the quotas' status as of the last poll, sorted by prefix. This method does not block.
    */
-  public List<QuotaStatus> last() {
-    return last;
+  public List<QuotaStatus> statuses() {
+    return statuses;
   }
 
   /** Returns the bytes that each quota can still accept as of the last poll, keyed by prefix. */
-  public Map<ByteString, Long> room() {
-    Map<ByteString, Long> room = new LinkedHashMap<>();
-    last.forEach(quota ->
-        room.put(
+  public Map<ByteString, Long> remainingBytes() {
+    Map<ByteString, Long> remainingBytes = new LinkedHashMap<>();
+    statuses.forEach(quota ->
+        remainingBytes.put(
             ByteString.copyFromUtf8(quota.prefix()),
             quota.effectiveLimitBytes() - quota.unevictableBytes()));
-    return room;
+    return remainingBytes;
   }
 
   /**
@@ -96,7 +96,7 @@ public final class QuotaWatch implements AutoCloseable {
   }
 
   /** Returns the quota that covers the given key or prefix. */
-  public Optional<Quota> over(ByteString name) {
+  public Optional<Quota> quotaCovering(ByteString name) {
     return quotas.stream().filter(quota -> name.startsWith(quota.getPrefix())).findFirst();
   }
 
@@ -105,14 +105,14 @@ public final class QuotaWatch implements AutoCloseable {
     return quotas.stream()
         .filter(Quota::getEvicts)
         .map(Quota::getPrefix)
-        .anyMatch(its -> its.startsWith(prefix) || prefix.startsWith(its));
+        .anyMatch(quotaPrefix -> quotaPrefix.startsWith(prefix) || prefix.startsWith(quotaPrefix));
   }
 
   /** Updates the quota definitions from the latest copy of the metadata group's records. */
-  public void learn(MetaCopy copy) {
+  public void updateMetadata(MetaCopy copy) {
     MetaCopy.Entry entry = copy.entries().get(StateKeys.QUOTAS);
     synchronized (this) {
-      newest = copy;
+      latestMetadata = copy;
       if ((entry == null ? 0 : entry.revision()) == quotasRevision) {
         return;
       }
@@ -131,7 +131,7 @@ public final class QuotaWatch implements AutoCloseable {
    * Counts writes that this balancer rejected because of a quota without sending them to a group.
    */
   public synchronized void countRefused(ByteString prefix, int writes) {
-    if (over(prefix).isPresent()) {
+    if (quotaCovering(prefix).isPresent()) {
       unreported.merge(prefix, writes, Integer::sum);
     }
   }
@@ -141,7 +141,7 @@ public final class QuotaWatch implements AutoCloseable {
    * second during slot migrations.
    */
   private synchronized ClusterState state() {
-    MetaCopy copy = Objects.requireNonNull(newest);
+    MetaCopy copy = Objects.requireNonNull(latestMetadata);
     if (parsed == null || parsed.revision() != copy.revision()) {
       parsed = ClusterState.of(copy).orElseThrow();
     }
@@ -149,10 +149,10 @@ public final class QuotaWatch implements AutoCloseable {
   }
 
   private synchronized void publish() {
-    last = survey.statuses(state());
-    for (QuotaStatus quota : last) {
-      Evictions now = new Evictions(quota.evictedKeys(), quota.evictedKeys());
-      evictionsByPrefix.merge(quota.prefix(), now, Evictions::followedBy);
+    statuses = survey.statuses(state());
+    for (QuotaStatus quota : statuses) {
+      Evictions current = new Evictions(quota.evictedKeys(), quota.evictedKeys());
+      evictionsByPrefix.merge(quota.prefix(), current, Evictions::followedBy);
     }
   }
 

@@ -18,7 +18,7 @@ final class StatusHistory {
    * The startup grace period. If the cluster needs longer than this to start serving, the history
    * shows that time as an outage.
    */
-  static final long START_MILLIS = 60_000;
+  static final long STARTUP_GRACE_MILLIS = 60_000;
 
   private final Supplier<Traffic> traffic;
   private final Deque<StatusSample> samples = new ArrayDeque<>();
@@ -38,16 +38,16 @@ final class StatusHistory {
     if (!hasServed && diagnosis.isServing()) {
       hasServed = true;
       // Discards the samples from the initial leader elections, which are not an outage.
-      if (!samples.isEmpty() && atMillis - samples.getFirst().atMillis() <= START_MILLIS) {
+      if (!samples.isEmpty() && atMillis - samples.getFirst().atMillis() <= STARTUP_GRACE_MILLIS) {
         samples.clear();
       }
     }
     if (!samples.isEmpty()) {
-      long since = atMillis - samples.getLast().atMillis();
-      if (since >= 0 && since < STEP_MILLIS - TOLERANCE_MILLIS) {
+      long elapsedMillis = atMillis - samples.getLast().atMillis();
+      if (elapsedMillis >= 0 && elapsedMillis < STEP_MILLIS - TOLERANCE_MILLIS) {
         return;
       }
-      if (since < 0) {
+      if (elapsedMillis < 0) {
         samples.clear();
       }
     }

@@ -9,24 +9,26 @@ import java.util.List;
  * One sample of the dashboard's status history.
  *
  * @param traffic the traffic since the previous sample
- * @param lost the names of the groups that could not accept writes
- * @param endangered the names of the groups that accepted writes but had warnings
+ * @param unavailable the names of the groups that could not accept writes
+ * @param degraded the names of the groups that accepted writes but had warnings
  */
 public record StatusSample(
-    long atMillis, Traffic traffic, List<String> lost, List<String> endangered) {
+    long atMillis, Traffic traffic, List<String> unavailable, List<String> degraded) {
 
   public StatusSample {
-    lost = List.copyOf(lost);
-    endangered = List.copyOf(endangered);
+    unavailable = List.copyOf(unavailable);
+    degraded = List.copyOf(degraded);
   }
 
   static StatusSample of(long atMillis, Traffic traffic, Diagnosis diagnosis) {
-    List<String> lost = groups(diagnosis, Severity.BAD);
+    List<String> unavailable = groups(diagnosis, Severity.BAD);
     return new StatusSample(
         atMillis,
         traffic,
-        lost,
-        groups(diagnosis, Severity.WARN).stream().filter(group -> !lost.contains(group)).toList());
+        unavailable,
+        groups(diagnosis, Severity.WARN).stream()
+            .filter(group -> !unavailable.contains(group))
+            .toList());
   }
 
   private static List<String> groups(Diagnosis diagnosis, Severity severity) {

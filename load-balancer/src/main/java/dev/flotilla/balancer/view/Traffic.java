@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
  * The traffic through this balancer since the previous measurement. Rates are per second.
  *
  * @param latency the latency percentiles, or null if no request completed
- * @param callers the operations that clients sent to all balancers in that time, counted before any
- *     batching
+ * @param clientLoad the operations that clients sent to all balancers in that time, counted before
+ *     any batching
  */
 public record Traffic(
     Map<String, Double> perOp,
@@ -20,7 +20,7 @@ public record Traffic(
     double retries,
     int inFlight,
     @Nullable Latency latency,
-    RecentLoad callers) {
+    RecentLoad clientLoad) {
 
   public static final Traffic NONE =
       new Traffic(Map.of(), Map.of(), 0, 0, 0, null, RecentLoad.NONE);
@@ -31,8 +31,8 @@ public record Traffic(
   }
 
   /** Returns the latency of client operations at all balancers, or null if there were none. */
-  public @Nullable Latency callersLatency() {
-    NavigableMap<Double, Double> counts = LatencyBuckets.cumulative(callers.latencies());
+  public @Nullable Latency clientLatency() {
+    NavigableMap<Double, Double> counts = LatencyBuckets.cumulative(clientLoad.latencies());
     return counts.isEmpty() || counts.lastEntry().getValue() == 0 ? null : Latency.of(counts);
   }
 

@@ -27,7 +27,7 @@ public final class TrafficMeter implements Supplier<Traffic> {
 
   private final MeterRegistry registry;
   private final IntSupplier inFlight;
-  private final Supplier<RecentLoad> callers;
+  private final Supplier<RecentLoad> clientLoad;
   private final LongSupplier nanoTime;
 
   // Guarded by this.
@@ -41,9 +41,9 @@ public final class TrafficMeter implements Supplier<Traffic> {
   public TrafficMeter(
       MeterRegistry registry,
       IntSupplier inFlight,
-      Supplier<RecentLoad> callers,
+      Supplier<RecentLoad> clientLoad,
       LongSupplier nanoTime) {
-    this.callers = callers;
+    this.clientLoad = clientLoad;
     this.registry = registry;
     this.inFlight = inFlight;
     this.nanoTime = nanoTime;
@@ -58,7 +58,7 @@ public final class TrafficMeter implements Supplier<Traffic> {
     Map<String, Double> perOp = new HashMap<>();
     Map<String, Rates> byGroup = new HashMap<>();
     for (Counter requests : registry.find("flotilla_balancer_requests").counters()) {
-      double rate = growth(requests) / seconds;
+      double rate = increase(requests) / seconds;
       String op = tag(requests, "op");
       perOp.merge(op, rate, Double::sum);
       boolean read = READS.contains(op);
@@ -73,7 +73,7 @@ public final class TrafficMeter implements Supplier<Traffic> {
         // Not a real failure: the dashboard's key browser gets this response for every collection.
         continue;
       }
-      double rate = growth(failures) / seconds;
+      double rate = increase(failures) / seconds;
       // Excludes the metadata group, which only the balancer itself calls, even at startup before
       // there is a leader.
       failed += tag(failures, "group").equals(GroupView.META) ? 0 : rate;
@@ -81,12 +81,12 @@ public final class TrafficMeter implements Supplier<Traffic> {
     }
     double retries = 0;
     for (Counter retried : registry.find("flotilla_balancer_retries").counters()) {
-      retries += growth(retried) / seconds;
+      retries += increase(retried) / seconds;
     }
     counts.keySet().retainAll(seen); // drops the counters of removed groups
     seen.clear();
     return new Traffic(
-        perOp, byGroup, failed, retries, inFlight.getAsInt(), latency(), callers.get());
+        perOp, byGroup, failed, retries, inFlight.getAsInt(), latency(), clientLoad.get());
   }
 
   private static String tag(Meter meter, String name) {
@@ -94,7 +94,7 @@ public final class TrafficMeter implements Supplier<Traffic> {
     return value == null ? "" : value;
   }
 
-  private double growth(Counter counter) {
+  private double increase(Counter counter) {
     double count = counter.count();
     seen.add(counter.getId());
     Double before = counts.put(counter.getId(), count);
@@ -102,16 +102,16 @@ public final class TrafficMeter implements Supplier<Traffic> {
   }
 
   private @Nullable Latency latency() {
-    NavigableMap<Double, Double> now = new TreeMap<>();
+    NavigableMap<Double, Double> current = new TreeMap<>();
     for (Timer timer : registry.find("flotilla_balancer_request_duration").timers()) {
       for (CountAtBucket bucket : timer.takeSnapshot().histogramCounts()) {
-        now.merge(bucket.bucket(TimeUnit.MICROSECONDS), bucket.count(), Double::sum);
+        current.merge(bucket.bucket(TimeUnit.MICROSECONDS), bucket.count(), Double::sum);
       }
-      now.merge(Double.POSITIVE_INFINITY, (double) timer.count(), Double::sum);
+      current.merge(Double.POSITIVE_INFINITY, (double) timer.count(), Double::sum);
     }
-    NavigableMap<Double, Double> grown = new TreeMap<>();
-    now.forEach((bound, count) -> grown.put(bound, count - buckets.getOrDefault(bound, 0.0)));
-    buckets = now;
-    return grown.isEmpty() || grown.lastEntry().getValue() < 1 ? null : Latency.of(grown);
+    NavigableMap<Double, Double> deltas = new TreeMap<>();
+    current.forEach((bound, count) -> deltas.put(bound, count - buckets.getOrDefault(bound, 0.0)));
+    buckets = current;
+    return deltas.isEmpty() || deltas.lastEntry().getValue() < 1 ? null : Latency.of(deltas);
   }
 }

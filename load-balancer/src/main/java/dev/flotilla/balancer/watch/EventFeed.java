@@ -30,20 +30,20 @@ import org.slf4j.LoggerFactory;
  * <p>A watcher that starts at an old revision or falls behind uses separate catch-up reads, so slow
  * watchers need no queue. The number of concurrent catch-up reads is limited.
  *
- * <p>All methods except {@link #reach} must be called on the event loop.
+ * <p>All methods except {@link #awaitRevision} must be called on the event loop.
  */
 public final class EventFeed {
   private static final Logger log = LoggerFactory.getLogger(EventFeed.class);
 
   /** Maximum number of concurrent catch-up reads. Each holds a page of about 1 MiB. */
-  private static final int MAX_READING = 16;
+  private static final int MAX_CATCH_UP_READS = 16;
 
   /** Time slice for catch-up work before it yields to other tasks of the loop. */
   private static final long TIME_SLICE_NANOS = 1_000_000L;
 
   private static final KeyInterval EVERYTHING = KeyInterval.ofPrefix(ByteString.EMPTY);
 
-  private static final long MAX_REACH_NANOS = 1_000_000_000L;
+  private static final long MAX_AWAIT_NANOS = 1_000_000_000L;
 
   /** The watchers of one key interval, which all receive the same events. */
   private static final class WatcherSet {
@@ -63,21 +63,21 @@ public final class EventFeed {
 
   private final TaskLoop loop;
   private final IntervalIndex<WatcherSet> live;
-  private final Deque<Watcher> behind = new ArrayDeque<>();
+  private final Deque<Watcher> catchUpQueue = new ArrayDeque<>();
   private final Set<Runnable> listeners = new LinkedHashSet<>();
 
   private final Set<Watcher> watchers = new LinkedHashSet<>();
-  private final PeriodicTask steps;
+  private final PeriodicTask feedTask;
 
-  private int watchersOfPrevious;
-  private int readers;
+  private int prevValueWatchers;
+  private int catchUpReads;
   private boolean catchingUp;
   private boolean reading;
 
   private Cursor cursor = new Cursor(0, 0, false);
 
   /** Whether the current read includes previous values. */
-  private boolean withPrevious;
+  private boolean readsPrevValues;
 
   /**
    * Spans the intervals of all watchers since the feed was last idle. Null before the first
@@ -109,7 +109,7 @@ public final class EventFeed {
     this.history = new HistoryReader(service, group, CallOptions.DEFAULT);
     this.smallPolls = smallPolls;
     this.loop = loop;
-    this.steps = loop.environment().task("watch-feed");
+    this.feedTask = loop.environment().task("watch-feed");
     this.live = new IntervalIndex<>(loop.environment().random());
   }
 
@@ -135,42 +135,42 @@ public final class EventFeed {
   /**
    * Adds a watcher. No callback runs before this method returns.
    *
-   * @param now a fresh read of the store's state; an idle feed starts from it
+   * @param storeState a fresh read of the store's state; an idle feed starts from it
    */
-  public void add(Watcher watcher, MvccAnswer.Read now) {
+  public void add(Watcher watcher, MvccAnswer.Read storeState) {
     if (watchers.isEmpty() && !reading) {
-      cursor = Cursor.after(now);
+      cursor = Cursor.after(storeState);
       scope = null;
     }
     scope = scope == null ? watcher.interval : scope.span(watcher.interval);
-    term = Math.max(term, now.term());
+    term = Math.max(term, storeState.term());
     watchers.add(watcher);
-    watchersOfPrevious += watcher.previous ? 1 : 0;
-    long oldest = Math.max(1, now.result().getCompactRevision());
+    prevValueWatchers += watcher.wantsPrevValues ? 1 : 0;
+    long oldest = Math.max(1, storeState.result().getCompactRevision());
     if (watcher.next < oldest) {
       loop.execute(() -> cancelCompacted(watcher, oldest));
     } else {
       resume(watcher);
-      step(this::read);
+      runOrFailWatchers(this::read);
     }
   }
 
   public void remove(Watcher watcher) {
-    if (watcher.state == Watcher.State.GONE) {
+    if (watcher.state == Watcher.State.REMOVED) {
       return;
     }
-    leave(watcher);
-    watcher.state = Watcher.State.GONE;
+    removeLive(watcher);
+    watcher.state = Watcher.State.REMOVED;
     watchers.remove(watcher);
-    watchersOfPrevious -= watcher.previous ? 1 : 0;
+    prevValueWatchers -= watcher.wantsPrevValues ? 1 : 0;
   }
 
   /** Resumes a paused watcher. */
   public void resume(Watcher watcher) {
     if (watcher.state == Watcher.State.PAUSED) {
       watcher.state = Watcher.State.QUEUED;
-      behind.add(watcher);
-      catchUpSoon();
+      catchUpQueue.add(watcher);
+      scheduleCatchUp();
     }
   }
 
@@ -178,24 +178,24 @@ public final class EventFeed {
    * Completes when the feed has read all events before a revision, or after one second. Compaction
    * waits for this, so that live watchers lose no events.
    */
-  public CompletableFuture<@Nullable Void> reach(long revision) {
+  public CompletableFuture<@Nullable Void> awaitRevision(long revision) {
     CompletableFuture<@Nullable Void> reached = new CompletableFuture<>();
     Runnable listener =
         new Runnable() {
           @Override
           public void run() {
             if (watchers.isEmpty() || nextRevision() >= revision || reached.isDone()) {
-              ignore(this);
+              removeListener(this);
               reached.complete(null);
             }
           }
         };
     loop.execute(() -> {
-      listen(listener);
+      addListener(listener);
       listener.run();
       if (!reached.isDone()) {
         loop.after(
-            MAX_REACH_NANOS,
+            MAX_AWAIT_NANOS,
             () -> {
               reached.complete(null);
               listener.run();
@@ -206,11 +206,11 @@ public final class EventFeed {
   }
 
   /** Calls the listener whenever the feed or a watcher has advanced. */
-  public void listen(Runnable listener) {
+  public void addListener(Runnable listener) {
     listeners.add(listener);
   }
 
-  public void ignore(Runnable listener) {
+  public void removeListener(Runnable listener) {
     listeners.remove(listener);
   }
 
@@ -218,26 +218,26 @@ public final class EventFeed {
    * Runs a unit of the feed's work. Continuing after an unexpected exception could skip events, so
    * all watchers are then failed, and their clients resume from their own positions.
    */
-  private void step(PeriodicTask.Work work) {
+  private void runOrFailWatchers(PeriodicTask.Work work) {
     boolean done = false;
     try {
-      done = steps.run(work);
+      done = feedTask.run(work);
     } finally {
       if (!done) {
         catchingUp = false;
-        behind.clear();
+        catchUpQueue.clear();
         List.copyOf(watchers).forEach(this::fail);
       }
     }
   }
 
   private <T> void whenRead(CompletableFuture<T> answer, Consumer<T> then) {
-    loop.whenDone(answer, (result, _) -> step(() -> then.accept(result)));
+    loop.whenDone(answer, (result, _) -> runOrFailWatchers(() -> then.accept(result)));
   }
 
   private void fail(Watcher watcher) {
     remove(watcher);
-    loop.execute(watcher::failed);
+    loop.execute(watcher::onFailure);
   }
 
   // ---- the feed ----
@@ -246,13 +246,13 @@ public final class EventFeed {
     if (reading || watchers.isEmpty()) {
       return;
     }
-    withPrevious = watchersOfPrevious > 0;
+    readsPrevValues = prevValueWatchers > 0;
     readScope = scope == null ? EVERYTHING : scope;
     long startNanos = loop.nanoTime();
     var answer =
         smallPolls
-            ? history.next(cursor, readScope, withPrevious, CallOptions.DEFAULT)
-            : history.read(cursor, readScope, withPrevious);
+            ? history.next(cursor, readScope, readsPrevValues, CallOptions.DEFAULT)
+            : history.read(cursor, readScope, readsPrevValues);
     reading = true;
     whenRead(
         answer,
@@ -261,11 +261,11 @@ public final class EventFeed {
           if (result instanceof HistoryReader.Batch batch) {
             advance(batch);
             read();
-          } else if (result instanceof HistoryReader.Compacted gone) {
-            skipCompactedHistory(gone.oldest());
+          } else if (result instanceof HistoryReader.Compacted compacted) {
+            skipCompactedHistory(compacted.oldest());
             read();
           } else {
-            loop.retrySince(startNanos, () -> step(this::read));
+            loop.retrySince(startNanos, () -> runOrFailWatchers(this::read));
           }
         });
   }
@@ -273,12 +273,12 @@ public final class EventFeed {
   private void advance(HistoryReader.Batch batch) {
     term = Math.max(term, batch.term());
     long from = nextRevision();
-    boolean previous = withPrevious;
+    boolean hasPrevValues = readsPrevValues;
     // Advances the cursor first, so that a watcher that a callback adds catches up on these events.
     cursor = batch.cursor();
-    recent.add(from, nextRevision(), batch.events(), previous, readScope);
+    recent.add(from, nextRevision(), batch.events(), hasPrevValues, readScope);
     pauseOutsideScope(from);
-    distribute(batch.events(), from, previous);
+    distribute(batch.events(), from, hasPrevValues);
     notifyListeners();
   }
 
@@ -298,7 +298,7 @@ public final class EventFeed {
 
   /** Detaches a watcher from the feed. It catches up from this revision when it is ready. */
   private void pause(Watcher watcher, long from) {
-    leave(watcher);
+    removeLive(watcher);
     watcher.next = Math.max(watcher.next, from);
     watcher.state = Watcher.State.PAUSED;
     if (watcher.isReady()) {
@@ -321,9 +321,9 @@ public final class EventFeed {
   }
 
   private void cancelCompacted(Watcher watcher, long compactRevision) {
-    if (watcher.state != Watcher.State.GONE) {
+    if (watcher.state != Watcher.State.REMOVED) {
       remove(watcher);
-      watcher.compacted(compactRevision);
+      watcher.onCompacted(compactRevision);
     }
   }
 
@@ -331,9 +331,9 @@ public final class EventFeed {
    * Delivers events to the matching watchers that are caught up.
    *
    * @param from the feed's position before these events
-   * @param previous whether the events include previous values
+   * @param hasPrevValues whether the events include previous values
    */
-  private void distribute(List<Event> events, long from, boolean previous) {
+  private void distribute(List<Event> events, long from, boolean hasPrevValues) {
     Set<WatcherSet> interested = new LinkedHashSet<>();
     for (Event event : events) {
       Consumer<WatcherSet> add =
@@ -349,12 +349,12 @@ public final class EventFeed {
     }
     for (WatcherSet set : interested) {
       List<Event> full = set.events;
-      List<Event> plain = previous ? withoutPrevious(full) : full;
+      List<Event> plain = hasPrevValues ? withoutPrevious(full) : full;
       set.events = new ArrayList<>();
       for (Watcher watcher : List.copyOf(set.watchers)) {
         if (watcher.state == Watcher.State.LIVE) {
-          boolean complete = previous || !watcher.previous;
-          deliverOrPause(watcher, watcher.previous ? full : plain, from, complete);
+          boolean complete = hasPrevValues || !watcher.wantsPrevValues;
+          deliverOrPause(watcher, watcher.wantsPrevValues ? full : plain, from, complete);
         }
       }
     }
@@ -382,7 +382,7 @@ public final class EventFeed {
   /** Isolates a watcher's failure, even OutOfMemoryError, from the other watchers. */
   private boolean deliver(Watcher watcher, List<Event> events, long upTo) {
     try {
-      return watcher.take(events, upTo);
+      return watcher.onEvents(events, upTo);
     } catch (Throwable e) {
       log.error("a watcher failed", e);
       fail(watcher);
@@ -390,7 +390,7 @@ public final class EventFeed {
     }
   }
 
-  private void join(Watcher watcher) {
+  private void addLive(Watcher watcher) {
     WatcherSet set = live.get(watcher.interval);
     if (set == null) {
       set = new WatcherSet(watcher.interval);
@@ -403,7 +403,7 @@ public final class EventFeed {
     }
   }
 
-  private void leave(Watcher watcher) {
+  private void removeLive(Watcher watcher) {
     WatcherSet set = watcher.state == Watcher.State.LIVE ? live.get(watcher.interval) : null;
     if (set != null) {
       set.watchers.remove(watcher);
@@ -415,22 +415,22 @@ public final class EventFeed {
 
   // ---- watchers behind the feed ----
 
-  private void catchUpSoon() {
-    if (!catchingUp && readers < MAX_READING && !behind.isEmpty()) {
+  private void scheduleCatchUp() {
+    if (!catchingUp && catchUpReads < MAX_CATCH_UP_READS && !catchUpQueue.isEmpty()) {
       catchingUp = true;
-      loop.execute(() -> step(this::catchUp));
+      loop.execute(() -> runOrFailWatchers(this::catchUp));
     }
   }
 
   private void catchUp() {
     long startNanos = loop.nanoTime();
-    while (readers < MAX_READING
-        && !behind.isEmpty()
+    while (catchUpReads < MAX_CATCH_UP_READS
+        && !catchUpQueue.isEmpty()
         && loop.nanoTime() - startNanos < TIME_SLICE_NANOS) {
-      Watcher watcher = behind.remove();
+      Watcher watcher = catchUpQueue.remove();
       if (watcher.state == Watcher.State.QUEUED) {
         if (watcher.next >= nextRevision()) {
-          join(watcher);
+          addLive(watcher);
         } else if (watcher.isReady()) {
           catchUp(watcher);
         } else {
@@ -439,7 +439,7 @@ public final class EventFeed {
       }
     }
     catchingUp = false;
-    catchUpSoon();
+    scheduleCatchUp();
   }
 
   private void catchUp(Watcher watcher) {
@@ -454,23 +454,23 @@ public final class EventFeed {
   }
 
   private void readForCatchUp(Watcher watcher) {
-    var answer = history.read(cursor.at(watcher.next), watcher.interval, watcher.previous);
-    readers++;
+    var answer = history.read(cursor.at(watcher.next), watcher.interval, watcher.wantsPrevValues);
+    catchUpReads++;
     whenRead(
         answer,
         result -> {
-          readers--;
+          catchUpReads--;
           if (watcher.state == Watcher.State.READING) {
             watcher.state = Watcher.State.PAUSED;
             if (result instanceof HistoryReader.Batch batch) {
               finishReading(watcher, batch.events(), batch.cursor().next());
-            } else if (result instanceof HistoryReader.Compacted gone) {
-              cancelCompacted(watcher, gone.oldest().next());
+            } else if (result instanceof HistoryReader.Compacted compacted) {
+              cancelCompacted(watcher, compacted.oldest().next());
             } else {
               loop.retry(() -> resume(watcher));
             }
           }
-          catchUpSoon();
+          scheduleCatchUp();
           notifyListeners();
         });
   }

@@ -117,12 +117,13 @@ final class IntervalIndex<V> {
 
   private static <V> Node<V> update(Node<V> node) {
     ByteString end = node.interval.end();
-    end = node.left == null ? end : later(end, node.left.maxEnd);
-    node.maxEnd = node.right == null ? end : later(end, node.right.maxEnd);
+    end = node.left == null ? end : maxOfEnds(end, node.left.maxEnd);
+    node.maxEnd = node.right == null ? end : maxOfEnds(end, node.right.maxEnd);
     return node;
   }
 
-  private static @Nullable ByteString later(@Nullable ByteString end, @Nullable ByteString other) {
+  private static @Nullable ByteString maxOfEnds(
+      @Nullable ByteString end, @Nullable ByteString other) {
     return KeyInterval.compareEnds(end, other) >= 0 ? end : other;
   }
 

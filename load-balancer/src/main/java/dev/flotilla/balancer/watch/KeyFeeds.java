@@ -27,7 +27,7 @@ public final class KeyFeeds implements AutoCloseable {
   private final MvccService service;
   private final TaskLoop loop;
   private final KeyWatches watches;
-  private final RouterEnvironment.Cancellable following;
+  private final RouterEnvironment.Cancellable layoutSubscription;
 
   /** The feeds by group id. Accessed only on the event loop. */
   private final Map<Integer, EventFeed> feeds = new HashMap<>();
@@ -44,7 +44,7 @@ public final class KeyFeeds implements AutoCloseable {
     this.loop = new TaskLoop(loop, environment);
     this.watches =
         new KeyWatches(service, layouts, this::subscribe, this.loop, CallOptions.DEFAULT);
-    this.following =
+    this.layoutSubscription =
         layouts.onChange(
             _ -> loop.execute(() -> feeds.keySet().retainAll(layouts.layout().kvGroups())));
   }
@@ -75,7 +75,7 @@ public final class KeyFeeds implements AutoCloseable {
   private Feeds.Subscription subscribe(
       int group, KeyInterval keys, long from, MvccAnswer.Read state, Feeds.Subscriber subscriber) {
     EventFeed feed = feeds.computeIfAbsent(group, _ -> EventFeed.ofShard(service, group, loop));
-    Subscribed watcher = new Subscribed(keys, from, subscriber);
+    SubscriberAdapter watcher = new SubscriberAdapter(keys, from, subscriber);
     feed.add(watcher, state);
     return new Feeds.Subscription() {
       @Override
@@ -95,10 +95,10 @@ public final class KeyFeeds implements AutoCloseable {
     };
   }
 
-  private static final class Subscribed extends Watcher {
+  private static final class SubscriberAdapter extends Watcher {
     private final Feeds.Subscriber subscriber;
 
-    Subscribed(KeyInterval keys, long from, Feeds.Subscriber subscriber) {
+    SubscriberAdapter(KeyInterval keys, long from, Feeds.Subscriber subscriber) {
       super(keys, false, from);
       this.subscriber = subscriber;
     }
@@ -109,26 +109,26 @@ public final class KeyFeeds implements AutoCloseable {
     }
 
     @Override
-    protected boolean take(List<Event> events, long upTo) {
-      subscriber.take(events, upTo + 1);
+    protected boolean onEvents(List<Event> events, long upTo) {
+      subscriber.onEvents(events, upTo + 1);
       return true;
     }
 
     @Override
-    protected void failed() {
-      subscriber.failed();
+    protected void onFailure() {
+      subscriber.onFailure();
     }
 
     @Override
-    protected void compacted(long compactRevision) {
-      subscriber.compacted();
+    protected void onCompacted(long compactRevision) {
+      subscriber.onCompacted();
     }
   }
 
   /** Ends all watches. */
   @Override
   public void close() {
-    following.cancel();
+    layoutSubscription.cancel();
     watches.close();
   }
 }

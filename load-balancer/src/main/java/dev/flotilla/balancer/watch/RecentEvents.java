@@ -29,11 +29,16 @@ final class RecentEvents {
    *
    * @param from the first revision covered
    * @param next the revision after the last one that this batch covers completely
-   * @param previous whether the events include previous values
+   * @param hasPrevValues whether the events include previous values
    * @param scope the key range covered
    */
   private record Batch(
-      long from, long next, List<Event> events, boolean previous, KeyInterval scope, long bytes) {}
+      long from,
+      long next,
+      List<Event> events,
+      boolean hasPrevValues,
+      KeyInterval scope,
+      long bytes) {}
 
   /**
    * The events that a watcher has missed.
@@ -45,7 +50,7 @@ final class RecentEvents {
   private final Deque<Batch> batches = new ArrayDeque<>();
   private long bytes;
 
-  void add(long from, long next, List<Event> events, boolean previous, KeyInterval scope) {
+  void add(long from, long next, List<Event> events, boolean hasPrevValues, KeyInterval scope) {
     if (!batches.isEmpty() && batches.getLast().next != from) {
       batches.clear(); // the feed has restarted
       bytes = 0;
@@ -53,11 +58,11 @@ final class RecentEvents {
     Batch last = batches.peekLast();
     if (last != null && events.isEmpty() && last.scope.equals(scope)) {
       batches.removeLast();
-      batches.add(new Batch(last.from, next, last.events, last.previous, scope, last.bytes));
+      batches.add(new Batch(last.from, next, last.events, last.hasPrevValues, scope, last.bytes));
       return;
     }
     long size = events.stream().mapToLong(event -> EVENT_BYTES + event.getSerializedSize()).sum();
-    batches.add(new Batch(from, next, events, previous, scope, size));
+    batches.add(new Batch(from, next, events, hasPrevValues, scope, size));
     bytes += size;
     while (bytes > MAX_BYTES || batches.size() > MAX_BATCHES) {
       bytes -= batches.remove().bytes;
@@ -76,24 +81,24 @@ final class RecentEvents {
       if (batch.next <= next) {
         continue;
       }
-      List<Event> wanted = wantedBy(watcher, batch.events);
-      missedBytes += wanted.stream().mapToLong(Event::getSerializedSize).sum();
-      if ((watcher.previous && !batch.previous)
+      List<Event> matching = matchingEvents(watcher, batch.events);
+      missedBytes += matching.stream().mapToLong(Event::getSerializedSize).sum();
+      if ((watcher.wantsPrevValues && !batch.hasPrevValues)
           || !batch.scope.covers(watcher.interval)
           || (!missed.isEmpty() && missedBytes > MAX_DELIVERY_BYTES)) {
         break;
       }
-      missed.addAll(wanted);
+      missed.addAll(matching);
       next = batch.next;
     }
     return next == watcher.next ? null : new Missed(missed, next);
   }
 
-  private static List<Event> wantedBy(Watcher watcher, List<Event> events) {
+  private static List<Event> matchingEvents(Watcher watcher, List<Event> events) {
     return events.stream()
         .filter(event -> event.getKv().getModRevision() >= watcher.next)
         .filter(event -> event.hasMovedIn() || watcher.interval.contains(event.getKv().getKey()))
-        .map(event -> watcher.previous ? event : event.toBuilder().clearPrevKv().build())
+        .map(event -> watcher.wantsPrevValues ? event : event.toBuilder().clearPrevKv().build())
         .toList();
   }
 }

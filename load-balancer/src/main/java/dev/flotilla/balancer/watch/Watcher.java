@@ -18,22 +18,22 @@ public abstract class Watcher {
     READING,
     /** Cannot accept events now. */
     PAUSED,
-    GONE
+    REMOVED
   }
 
   protected final KeyInterval interval;
 
   /** Whether events include previous values. */
-  protected final boolean previous;
+  protected final boolean wantsPrevValues;
 
   /** The first undelivered revision. Not updated while the watcher is live. */
   long next;
 
   State state = State.PAUSED;
 
-  protected Watcher(KeyInterval interval, boolean previous, long next) {
+  protected Watcher(KeyInterval interval, boolean wantsPrevValues, long next) {
     this.interval = interval;
-    this.previous = previous;
+    this.wantsPrevValues = wantsPrevValues;
     this.next = next;
   }
 
@@ -60,14 +60,14 @@ public abstract class Watcher {
    * @param upTo the last revision covered
    * @return whether the events were accepted
    */
-  protected abstract boolean take(List<Event> events, long upTo);
+  protected abstract boolean onEvents(List<Event> events, long upTo);
 
   /**
-   * Called after the watcher was removed because {@link #take} or the feed threw an exception. The
-   * implementation must notify the client.
+   * Called after the watcher was removed because {@link #onEvents} or the feed threw an exception.
+   * The implementation must notify the client.
    */
-  protected abstract void failed();
+  protected abstract void onFailure();
 
   /** Called after the watcher was removed because its position was compacted. */
-  protected abstract void compacted(long compactRevision);
+  protected abstract void onCompacted(long compactRevision);
 }

@@ -1,12 +1,12 @@
 package dev.flotilla.balancer.web;
 
-import static dev.flotilla.balancer.access.Level.ADMIN;
-import static dev.flotilla.balancer.access.Level.ANYONE;
-import static dev.flotilla.balancer.access.Level.OBSERVE;
-import static dev.flotilla.balancer.access.Level.OPERATE;
-import static dev.flotilla.balancer.access.Level.USER;
+import static dev.flotilla.balancer.access.Privilege.ADMIN;
+import static dev.flotilla.balancer.access.Privilege.ANYONE;
+import static dev.flotilla.balancer.access.Privilege.OBSERVE;
+import static dev.flotilla.balancer.access.Privilege.OPERATE;
+import static dev.flotilla.balancer.access.Privilege.USER;
 
-import dev.flotilla.balancer.access.Level;
+import dev.flotilla.balancer.access.Privilege;
 import dev.flotilla.balancer.http.RequestPolicy;
 import dev.flotilla.balancer.http.Routes.Route;
 import java.util.ArrayList;
@@ -25,7 +25,7 @@ final class AccessTable {
   private static final int SMALL_BODY = 4 << 10;
   private static final int LARGE_BODY = 16 << 10;
 
-  private static final List<Rule> FIXED =
+  private static final List<Rule> FIXED_RULES =
       List.of(
           rule("GET", "/", ANYONE, 0),
           rule("GET", "/ui/{*asset}", ANYONE, 0),
@@ -81,7 +81,7 @@ final class AccessTable {
    * @param level the privilege that the caller needs
    * @param admitted whether a request counts against the limit on data operations in flight
    */
-  record Rule(String method, PathPattern path, Level level, boolean admitted, int maxBodyBytes)
+  record Rule(String method, PathPattern path, Privilege level, boolean admitted, int maxBodyBytes)
       implements RequestPolicy {}
 
   private final List<Rule> rules = new ArrayList<>();
@@ -101,10 +101,10 @@ final class AccessTable {
               route.admitted(),
               route.maxBodyBytes()));
     }
-    rules.addAll(FIXED);
+    rules.addAll(FIXED_RULES);
   }
 
-  private static Rule rule(String method, String path, Level level, int maxBodyBytes) {
+  private static Rule rule(String method, String path, Privilege level, int maxBodyBytes) {
     return new Rule(method, pattern(path), level, false, maxBodyBytes);
   }
 
@@ -113,7 +113,7 @@ final class AccessTable {
   }
 
   /** Returns the rules that match a path, one for each method. */
-  List<Rule> of(PathContainer path) {
+  List<Rule> rulesFor(PathContainer path) {
     return rules.stream().filter(rule -> rule.path.matches(path)).toList();
   }
 

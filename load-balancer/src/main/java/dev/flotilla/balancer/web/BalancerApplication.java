@@ -39,7 +39,7 @@ import tools.jackson.databind.json.JsonMapper;
 @EnableWebFlux
 @Import({
   ConnectionServer.class,
-  GateFilter.class,
+  AdmissionFilter.class,
   ProblemHandler.class,
   DashboardResources.class,
   AccessController.class,

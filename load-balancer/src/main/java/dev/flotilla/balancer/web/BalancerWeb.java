@@ -10,7 +10,7 @@ import dev.flotilla.balancer.http.Routes;
 import dev.flotilla.balancer.http.Routes.Route;
 import dev.flotilla.balancer.http.WebApplication;
 import dev.flotilla.balancer.http.WebResponse;
-import dev.flotilla.balancer.operator.NodeReach;
+import dev.flotilla.balancer.operator.NodeReachability;
 import dev.flotilla.balancer.operator.OperatorServices;
 import dev.flotilla.balancer.operator.Probes;
 import dev.flotilla.balancer.sizes.SizesApi;
@@ -36,41 +36,42 @@ public final class BalancerWeb implements WebApplication, AutoCloseable {
   private static final Set<String> DIRECT_PATHS = Set.of("/request", "/v1/kv/{key}", "/api/write");
 
   private final WebServices services;
-  private final Executor threads;
+  private final Executor blockingExecutor;
   private final KvCalls calls;
   private final Routes routes;
-  private final Routes direct;
-  private final List<Route> mounted;
-  private final AtomicBoolean startClaimed = new AtomicBoolean();
+  private final Routes directRoutes;
+  private final List<Route> springRoutes;
+  private final AtomicBoolean startRequested = new AtomicBoolean();
   private final CompletableFuture<RunningApplication> application = new CompletableFuture<>();
 
   /**
    * Assembles the routes.
    *
-   * @param threads the executor for blocking handlers
+   * @param blockingExecutor the executor for blocking handlers
    */
-  public BalancerWeb(WebServices services, Executor threads) {
+  public BalancerWeb(WebServices services, Executor blockingExecutor) {
     this.services = services;
-    this.threads = threads;
-    this.calls = new KvCalls(services.service(), services.gate());
+    this.blockingExecutor = blockingExecutor;
+    this.calls = new KvCalls(services.service(), services.admission());
     OperatorServices operator = services.operator();
     KeyFeeds feeds = services.feeds();
     List<Route> all = new ArrayList<>(BalancerApi.routes(calls, feeds));
-    all.add(new ExchangeApi(services.service(), feeds.service(), calls.lists(), feeds).route());
+    all.add(
+        new ExchangeApi(services.service(), feeds.service(), calls.newScanner(), feeds).route());
     all.add(new SizesApi(calls, operator.watch()::backgroundPercent).route());
     all.add(new RecordApi(calls).route());
-    NodeReach nodes = new NodeReach(operator.admin(), services.service()::layout);
+    NodeReachability nodes = new NodeReachability(operator.admin(), services.service()::layout);
     all.addAll(
         new Probes(
                 services.service(),
-                services.gate().access(),
+                services.admission().access(),
                 operator.watch(),
                 nodes,
                 () -> operator.membership() == null || operator.membership().reachesMajority())
             .routes());
     this.routes = new Routes(all);
-    this.direct = new Routes(all.stream().filter(BalancerWeb::isDirect).toList());
-    this.mounted = all.stream().filter(route -> !isDirect(route)).toList();
+    this.directRoutes = new Routes(all.stream().filter(BalancerWeb::isDirect).toList());
+    this.springRoutes = all.stream().filter(route -> !isDirect(route)).toList();
   }
 
   private static boolean isDirect(Route route) {
@@ -85,14 +86,14 @@ public final class BalancerWeb implements WebApplication, AutoCloseable {
   /** Returns all endpoints, in the form {@code GET /api/status}. */
   public List<String> endpoints() {
     return Stream.concat(
-            direct.all().stream().map(route -> route.method() + " " + route.path()),
-            new AccessTable(mounted).endpoints())
+            directRoutes.all().stream().map(route -> route.method() + " " + route.path()),
+            new AccessTable(springRoutes).endpoints())
         .toList();
   }
 
   @Override
   public boolean serves(String path) {
-    return !(isRunning() ? direct : routes).has(path);
+    return !(isRunning() ? directRoutes : routes).has(path);
   }
 
   /** Whether Spring's context has started. */
@@ -107,7 +108,7 @@ public final class BalancerWeb implements WebApplication, AutoCloseable {
 
   /** Starts the Spring context if necessary. The future completes when the context is running. */
   public CompletableFuture<?> start() {
-    if (startClaimed.compareAndSet(false, true)) {
+    if (startRequested.compareAndSet(false, true)) {
       Thread.ofPlatform().name("spring-start").daemon().start(this::run);
     }
     return application;
@@ -115,7 +116,8 @@ public final class BalancerWeb implements WebApplication, AutoCloseable {
 
   private void run() {
     try {
-      application.complete(RunningApplication.start(services, calls, mounted, threads));
+      application.complete(
+          RunningApplication.start(services, calls, springRoutes, blockingExecutor));
     } catch (RuntimeException | LinkageError e) {
       log.error("the operator API and the dashboard could not be started", e);
       application.completeExceptionally(
@@ -130,7 +132,7 @@ public final class BalancerWeb implements WebApplication, AutoCloseable {
    */
   @Override
   public void close() {
-    if (startClaimed.compareAndSet(false, true)) {
+    if (startRequested.compareAndSet(false, true)) {
       application.completeExceptionally(HttpProblem.unavailable("the balancer is shutting down"));
     }
     var _ = application.thenAccept(RunningApplication::close);

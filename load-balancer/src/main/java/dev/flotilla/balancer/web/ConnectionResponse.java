@@ -103,7 +103,8 @@ final class ConnectionResponse extends AbstractServerHttpResponse {
         });
     getCookies()
         .values()
-        .forEach(all -> all.forEach(one -> head.header(HttpHeaders.SET_COOKIE, one.toString())));
+        .forEach(cookies ->
+            cookies.forEach(cookie -> head.header(HttpHeaders.SET_COOKIE, cookie.toString())));
     return head;
   }
 

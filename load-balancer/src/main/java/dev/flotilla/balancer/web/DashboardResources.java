@@ -30,20 +30,20 @@ import reactor.core.publisher.Mono;
 final class DashboardResources implements WebFluxConfigurer, WebFilter {
   private static final String UI = "/ui/";
   private static final String OPEN_API = "/openapi.yaml";
-  private static final PathPattern PAGE = PathPatternParser.defaultInstance.parse("/");
-  private static final PathPattern FILES = PathPatternParser.defaultInstance.parse(UI + "**");
+  private static final PathPattern ROOT_PATH = PathPatternParser.defaultInstance.parse("/");
+  private static final PathPattern UI_PATHS = PathPatternParser.defaultInstance.parse(UI + "**");
 
   /** The client-side routes of the single-page application, which all serve {@code index.html}. */
-  private static final Pattern PAGES =
+  private static final Pattern PAGE_PATHS =
       Pattern.compile(
           "/ui/(load|slow|groups|nodes|keys|sizes|etcd|backups|access|events|api|api\\.html)");
 
   /** The valid file paths. Any other path is rejected before the class path is searched. */
-  private static final Pattern FILE =
+  private static final Pattern VALID_FILE_PATH =
       Pattern.compile("/ui/(vendor/)?[\\w-]{1,40}(\\.\\w{1,8}){0,3}");
 
   /** The page may load only its own files, and no inline scripts. */
-  private static final String POLICY =
+  private static final String CONTENT_SECURITY_POLICY =
       "default-src 'self'; style-src 'self' 'unsafe-inline'; img-src 'self' data:;"
           + " base-uri 'none'; form-action 'self'; frame-ancestors 'none'";
 
@@ -60,7 +60,7 @@ final class DashboardResources implements WebFluxConfigurer, WebFilter {
   }
 
   private static ResourceHandlerRegistration serve(
-      ResourceHandlerRegistration files, String folder) {
+      ResourceHandlerRegistration files, String directory) {
     files.setMediaTypes(
         Map.of(
             "html", text("text/html"),
@@ -70,7 +70,7 @@ final class DashboardResources implements WebFluxConfigurer, WebFilter {
             "yaml", MediaType.APPLICATION_YAML));
     // Kept in memory, because resources are written from an event loop.
     files
-        .addResourceLocations("classpath:/dev/flotilla/balancer/" + folder)
+        .addResourceLocations("classpath:/dev/flotilla/balancer/" + directory)
         .resourceChain(true)
         .addTransformer((_, file, _) -> Mono.just(new TransformedResource(file, bytes(file))));
     return files.setUseLastModified(false);
@@ -99,15 +99,15 @@ final class DashboardResources implements WebFluxConfigurer, WebFilter {
   public Mono<Void> filter(ServerWebExchange exchange, WebFilterChain chain) {
     String path = exchange.getRequest().getPath().value();
     PathContainer parsed = exchange.getRequest().getPath().pathWithinApplication();
-    boolean isPage = PAGE.matches(parsed) || PAGES.matcher(path).matches();
-    if (!isPage && !FILES.matches(parsed)) {
+    boolean isPage = ROOT_PATH.matches(parsed) || PAGE_PATHS.matcher(path).matches();
+    if (!isPage && !UI_PATHS.matches(parsed)) {
       return chain.filter(exchange);
     }
-    if (!isPage && !FILE.matcher(path).matches()) {
+    if (!isPage && !VALID_FILE_PATH.matcher(path).matches()) {
       return Mono.error(noSuchFile());
     }
     HttpHeaders headers = exchange.getResponse().getHeaders();
-    headers.set("Content-Security-Policy", POLICY);
+    headers.set("Content-Security-Policy", CONTENT_SECURITY_POLICY);
     headers.set("X-Content-Type-Options", "nosniff");
     headers.set("Referrer-Policy", "no-referrer");
     if (!isPage && !path.contains(".")) {

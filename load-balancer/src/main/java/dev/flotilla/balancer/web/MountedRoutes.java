@@ -39,7 +39,7 @@ record MountedRoutes(List<Route> all, Executor threads) {
   }
 
   private Mono<ServerResponse> handle(Route route, ServerRequest request) {
-    WebRequest admitted = GateFilter.admitted(request.exchange());
+    WebRequest admitted = AdmissionFilter.admittedRequest(request.exchange());
     CompletableFuture<WebResponse> response =
         switch (route.handler()) {
           case Handler.Async async -> async.handle(admitted);

@@ -43,7 +43,7 @@ final class RunningApplication implements AutoCloseable {
     application.addInitializers(context -> {
       SingletonBeanRegistry beans = context.getBeanFactory();
       beans.registerSingleton("service", services.service());
-      beans.registerSingleton("gate", services.gate());
+      beans.registerSingleton("gate", services.admission());
       beans.registerSingleton("operator", services.operator());
       beans.registerSingleton("registry", services.registry());
       beans.registerSingleton("calls", calls);

@@ -20,6 +20,6 @@ final class WebRequestResolver implements SyncHandlerMethodArgumentResolver {
   @Override
   public Object resolveArgumentValue(
       MethodParameter parameter, BindingContext binding, ServerWebExchange exchange) {
-    return GateFilter.admitted(exchange);
+    return AdmissionFilter.admittedRequest(exchange);
   }
 }

@@ -1,6 +1,6 @@
 package dev.flotilla.balancer.web;
 
-import dev.flotilla.balancer.gate.Gate;
+import dev.flotilla.balancer.admission.AdmissionControl;
 import dev.flotilla.balancer.operator.OperatorServices;
 import dev.flotilla.balancer.watch.KeyFeeds;
 import dev.flotilla.client.routing.request.KvService;
@@ -12,7 +12,7 @@ import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
  */
 public record WebServices(
     KvService service,
-    Gate gate,
+    AdmissionControl admission,
     KeyFeeds feeds,
     OperatorServices operator,
     PrometheusMeterRegistry registry) {}

@@ -59,11 +59,11 @@ final class AccessRulesTest {
         TestAccess.user("u", "reader").toBuilder().addTokenHashes(Tokens.hash("new")).build();
     Principal old = with(both).identify("u").orElseThrow();
     assertThat(with(both).identify("new")).isPresent();
-    assertThat(with(both).permissions(old).includes(Level.USER)).isTrue();
+    assertThat(with(both).permissions(old).includes(Privilege.USER)).isTrue();
     AccessRules later =
         with(both.toBuilder().clearTokenHashes().addTokenHashes(Tokens.hash("new")).build());
     assertThat(later.identify("u")).isEmpty();
-    assertThat(later.permissions(old).includes(Level.USER)).isFalse();
+    assertThat(later.permissions(old).includes(Privilege.USER)).isFalse();
   }
 
   @Test
@@ -76,15 +76,15 @@ final class AccessRulesTest {
   @Test
   void aCertificateMayBringTheRootRole() {
     Principal admin = new Principal("first", Set.of(AccessRules.ROOT), ByteString.EMPTY);
-    assertThat(rules.permissions(admin).includes(Level.ADMIN)).isTrue();
+    assertThat(rules.permissions(admin).includes(Privilege.ADMIN)).isTrue();
   }
 
   @Test
   void aProgramsCertificateDoesNotGetTheRolesOfAUserOfTheSameName() {
     AccessRules later = with(User.newBuilder().setName("same").addRoles(AccessRules.ROOT).build());
-    Principal program = new Principal("same", Set.of(AccessRules.MONITOR), ByteString.EMPTY);
-    assertThat(later.permissions(program).includes(Level.OBSERVE)).isTrue();
-    assertThat(later.permissions(program).includes(Level.OPERATE)).isFalse();
+    Principal program = new Principal("same", Set.of(AccessRules.MONITOR_ROLE), ByteString.EMPTY);
+    assertThat(later.permissions(program).includes(Privilege.OBSERVE)).isTrue();
+    assertThat(later.permissions(program).includes(Privilege.OPERATE)).isFalse();
   }
 
   private static AccessRules with(User user) {

@@ -21,12 +21,12 @@ import com.nimbusds.jose.jwk.gen.RSAKeyGenerator;
 import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.PlainJWT;
 import com.nimbusds.jwt.SignedJWT;
-import dev.flotilla.balancer.gate.AuditTrail;
-import dev.flotilla.balancer.gate.Gate;
-import dev.flotilla.balancer.gate.NoGroups;
-import dev.flotilla.balancer.gate.Permit;
-import dev.flotilla.balancer.gate.RequestKind;
-import dev.flotilla.balancer.gate.TestGates;
+import dev.flotilla.balancer.admission.AdmissionControl;
+import dev.flotilla.balancer.admission.AuditTrail;
+import dev.flotilla.balancer.admission.NoGroups;
+import dev.flotilla.balancer.admission.Permit;
+import dev.flotilla.balancer.admission.RequestKind;
+import dev.flotilla.balancer.admission.TestGates;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.testing.Fuzzer;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -58,7 +58,7 @@ final class JwtVerifierTest {
   void publishAKey() throws Exception {
     key = new ECKeyGenerator(Curve.P_256).generate();
     file = Files.writeString(folder.resolve("keys.json"), new JWKSet(key).toString());
-    keys = JwtKeys.follow(file.toUri());
+    keys = JwtKeys.start(file.toUri());
     verifier = verifier("roles");
   }
 
@@ -101,8 +101,8 @@ final class JwtVerifierTest {
   void aTokenHasItsRolesUntilItExpiresAlsoInAnOpenWatch() throws Exception {
     AccessControl access = new AccessControl(new TestAccess(), verifier);
     SimpleMeterRegistry meters = new SimpleMeterRegistry();
-    Gate gate =
-        new Gate(
+    AdmissionControl gate =
+        new AdmissionControl(
             new NoGroups(),
             TestGates.LIMITS,
             access,
@@ -111,7 +111,7 @@ final class JwtVerifierTest {
     String bearer = "Bearer " + signed(claims());
     Principal principal = access.identify(access.rules(), bearer).orElseThrow();
     KeyInterval watched = KeyInterval.ofPrefix(ByteString.copyFromUtf8("app/"));
-    try (Permit watch = gate.enter(gate.connect("10.0.0.1", principal), RequestKind.WAITING)) {
+    try (Permit watch = gate.tryAdmit(gate.connect("10.0.0.1", principal), RequestKind.WAITING)) {
       assertThat(watch.permissions().mayRead(watched)).isTrue();
       assertThat(watch.permissions().mayWrite(watched))
           .as("a right of the cluster's user admin")
@@ -136,7 +136,7 @@ final class JwtVerifierTest {
             claims().expirationTime(Date.from(now)),
             claims().notBeforeTime(Date.from(now.plusSeconds(120))),
             claims().claim("roles", null),
-            claims().claim("roles", List.of(7, AccessRules.ROOT, AccessRules.EVERY_KEY)),
+            claims().claim("roles", List.of(7, AccessRules.ROOT, AccessRules.CLIENT_ROLE)),
             claims().claim("padding", "x".repeat(20_000)))) {
       assertThat(verifier.identify(signed(wrong))).as("%s", wrong.build()).isEmpty();
     }
@@ -171,7 +171,7 @@ final class JwtVerifierTest {
     publish("{");
     assertThat(verifier.identify(newer)).isPresent();
     assertThat(open.isValid()).isTrue();
-    assertThatThrownBy(() -> JwtKeys.follow(file.toUri()))
+    assertThatThrownBy(() -> JwtKeys.start(file.toUri()))
         .hasMessageContaining("expected a JWK set");
 
     publish(new JWKSet(next).toString());

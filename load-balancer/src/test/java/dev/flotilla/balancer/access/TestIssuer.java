@@ -45,7 +45,7 @@ public final class TestIssuer implements AutoCloseable {
         });
     server.start();
     uri = URI.create("http://127.0.0.1:" + server.getAddress().getPort() + "/keys");
-    keys = JwtKeys.follow(uri);
+    keys = JwtKeys.start(uri);
   }
 
   private static ECKey newKey() {

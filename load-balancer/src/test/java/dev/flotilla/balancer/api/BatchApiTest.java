@@ -2,8 +2,8 @@ package dev.flotilla.balancer.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.balancer.gate.Gate;
-import dev.flotilla.balancer.gate.GateLimits;
+import dev.flotilla.balancer.admission.AdmissionControl;
+import dev.flotilla.balancer.admission.AdmissionLimits;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.request.KvAnswer.OutcomeCode;
 import dev.flotilla.client.routing.request.KvRequest;
@@ -162,7 +162,8 @@ final class BatchApiTest {
 
   @Test
   void writesReachTheRouterTogetherAsFarAsTheCallersShareAllows() {
-    GateLimits limits = new GateLimits(4_096, 1 << 20, 800, 64 << 20, Duration.ofSeconds(5));
+    AdmissionLimits limits =
+        new AdmissionLimits(4_096, 1 << 20, 800, 64 << 20, Duration.ofSeconds(5));
     try (TestApi api = new TestApi(KV, limits)) {
       api.call("POST", "/v1/kv:batch", operations(250), "Content-Type", "application/json");
     }
@@ -245,7 +246,8 @@ final class BatchApiTest {
 
   @Test
   void aBatchGoesOnOneByOneWhileItsCallerHasTooManyOperationsInFlight() {
-    GateLimits limits = new GateLimits(4_096, 1 << 20, 4, 64 << 20, Duration.ofSeconds(5));
+    AdmissionLimits limits =
+        new AdmissionLimits(4_096, 1 << 20, 4, 64 << 20, Duration.ofSeconds(5));
     try (TestApi narrow = new TestApi(KV, limits)) {
       String results =
           narrow
@@ -257,7 +259,7 @@ final class BatchApiTest {
 
   @Test
   void aBatchDoesNotReadFarAheadWhenValuesAreLarge() {
-    API.call("PUT", "/v1/kv/large", "x".repeat(Gate.SMALL_BYTES + 1));
+    API.call("PUT", "/v1/kv/large", "x".repeat(AdmissionControl.SMALL_BYTES + 1));
     KV.seen.clear();
     String get = "{\"op\":\"get\",\"key\":\"large\"},";
     assertThat(

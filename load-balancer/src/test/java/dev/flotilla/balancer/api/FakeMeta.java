@@ -5,7 +5,7 @@ import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.Layout;
 import dev.flotilla.control.ring.RingGroup;
 import dev.flotilla.control.state.ClusterState;
-import dev.flotilla.control.state.Genesis;
+import dev.flotilla.control.state.InitialClusterState;
 import dev.flotilla.control.state.StateChange;
 import dev.flotilla.control.state.StateStore;
 import dev.flotilla.proto.control.v1.NodeSpec;
@@ -22,7 +22,7 @@ final class FakeMeta implements StateStore {
 
   FakeMeta(Layout layout) {
     state =
-        new Genesis(
+        new InitialClusterState(
                 layout,
                 layout.groups().stream()
                     .filter(group -> group.kind() == GroupKind.KV)

@@ -19,7 +19,7 @@ import dev.flotilla.control.cluster.ClusterAdmin;
 import dev.flotilla.control.cluster.ClusterMonitor;
 import dev.flotilla.control.cluster.NodeAnswer;
 import dev.flotilla.control.operations.ClusterOperations;
-import dev.flotilla.control.quota.QuotaSurvey;
+import dev.flotilla.control.quota.QuotaUsageCollector;
 import dev.flotilla.proto.admin.v1.ChangeMembersProgress;
 import dev.flotilla.proto.admin.v1.ChangeMembersRequest;
 import dev.flotilla.proto.admin.v1.EventKind;
@@ -50,7 +50,8 @@ final class FakeOperator implements ClusterAdmin, LocalNodes, AutoCloseable {
   private final ThreadTimer timer = new ThreadTimer("test-timer");
   private final KvService kv;
   private final ClusterWatch watch;
-  private final QuotaSurvey quotas = new QuotaSurvey(new CountingGroups(), System::nanoTime);
+  private final QuotaUsageCollector quotas =
+      new QuotaUsageCollector(new CountingGroups(), System::nanoTime);
   final FakeMeta meta;
   final LoneLoad lone;
   private final ClusterLoad load;
@@ -215,7 +216,7 @@ final class FakeOperator implements ClusterAdmin, LocalNodes, AutoCloseable {
   public void retainOnly(Collection<String> addresses) {}
 
   @Override
-  public String act(Action action, String node) throws RefusedException {
+  public String perform(Action action, String node) throws RefusedException {
     if (node.equals("n99")) {
       throw new RefusedException("the cluster has no node of this name");
     }

@@ -2,7 +2,7 @@ package dev.flotilla.balancer.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.balancer.gate.GateLimits;
+import dev.flotilla.balancer.admission.AdmissionLimits;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.request.KvAnswer.OutcomeCode;
@@ -251,7 +251,7 @@ final class FormApiTest {
   @Test
   void moreRequestsThanAllowedAreRefusedAtOnce() throws Exception {
     FakeKv slow = new FakeKv(1);
-    GateLimits one = new GateLimits(4_096, 1 << 20, 1, 16 << 20, Duration.ofSeconds(5));
+    AdmissionLimits one = new AdmissionLimits(4_096, 1 << 20, 1, 16 << 20, Duration.ofSeconds(5));
     try (TestApi narrow = new TestApi(slow, one)) {
       CompletableFuture<KvAnswer> held = slow.hold();
       CompletableFuture<HttpResponse<String>> first =

@@ -3,8 +3,8 @@ package dev.flotilla.balancer.api;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.balancer.gate.Gate;
-import dev.flotilla.balancer.gate.TestGates;
+import dev.flotilla.balancer.admission.AdmissionControl;
+import dev.flotilla.balancer.admission.TestGates;
 import dev.flotilla.balancer.http.IncomingRequest;
 import dev.flotilla.balancer.http.TestConnection;
 import dev.flotilla.balancer.http.WebApplication;
@@ -38,7 +38,7 @@ final class HttpFuzzTest {
   private static final FakeOperator OPERATOR = new FakeOperator(KV);
   private static final PrometheusMeterRegistry METERS =
       new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
-  private static final Gate GATE = TestGates.open(KV, TestApi.LIMITS, METERS);
+  private static final AdmissionControl GATE = TestGates.open(KV, TestApi.LIMITS, METERS);
   private static final BalancerWeb WEB =
       new BalancerWeb(
           new WebServices(KV, GATE, TestApi.feeds(KV), OPERATOR.services(), METERS), Runnable::run);

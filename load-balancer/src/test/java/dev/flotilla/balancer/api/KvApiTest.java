@@ -3,7 +3,7 @@ package dev.flotilla.balancer.api;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.balancer.access.AccessRules;
-import dev.flotilla.balancer.gate.GateLimits;
+import dev.flotilla.balancer.admission.AdmissionLimits;
 import dev.flotilla.balancer.http.PercentCoding;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.request.KvAnswer.OutcomeCode;
@@ -444,7 +444,8 @@ final class KvApiTest {
 
   @Test
   void theLongestKeysAreListedInPages() {
-    GateLimits limits = new GateLimits(64 << 10, 1 << 20, 8, 64 << 20, Duration.ofSeconds(5));
+    AdmissionLimits limits =
+        new AdmissionLimits(64 << 10, 1 << 20, 8, 64 << 20, Duration.ofSeconds(5));
     String prefix = "%00".repeat((64 << 10) - 1);
     try (TestApi api = new TestApi(KV, limits)) {
       api.call("PUT", "/v1/kv/" + prefix + "a", "");
@@ -543,7 +544,7 @@ final class KvApiTest {
 
   @Test
   void aBalancerWithoutItsAccessRulesIsUnavailable() {
-    try (TestApi early = TestApi.guarded(KV, () -> AccessRules.UNKNOWN)) {
+    try (TestApi early = TestApi.guarded(KV, () -> AccessRules.NOT_LOADED)) {
       HttpResponse<String> refused = early.call("GET", "/v1/kv/k", "");
 
       assertThat(refused.statusCode()).isEqualTo(503);

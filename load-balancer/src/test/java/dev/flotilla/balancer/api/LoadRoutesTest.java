@@ -52,7 +52,8 @@ final class LoadRoutesTest {
       call("admin", "PUT", "/v1/kv/" + key, "confidential");
     }
     call("admin", "GET", "/v1/kv?prefix=secret/", "");
-    IntStream.range(0, 200).forEach(_ -> api.operator.lone.load.ended(new FakeOperation("secret")));
+    IntStream.range(0, 200)
+        .forEach(_ -> api.operator.lone.load.onOperationEnd(new FakeOperation("secret")));
     api.operator.lone.passSecond();
 
     for (String path : List.of("/api/top", "/api/slow")) {

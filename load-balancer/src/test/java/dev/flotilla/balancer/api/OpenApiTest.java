@@ -3,8 +3,8 @@ package dev.flotilla.balancer.api;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.balancer.access.TestAccess;
+import dev.flotilla.balancer.admission.AdmissionLimits;
 import dev.flotilla.balancer.etcd.LocalKeyspace;
-import dev.flotilla.balancer.gate.GateLimits;
 import dev.flotilla.balancer.http.WebResponse;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
@@ -239,7 +239,7 @@ final class OpenApiTest {
   /** Calls a server that allows one operation and has it in flight. */
   private void overloaded(String path) {
     FakeKv slow = new FakeKv(1);
-    GateLimits one = new GateLimits(64, 64, 1, 16 << 20, Duration.ofSeconds(5));
+    AdmissionLimits one = new AdmissionLimits(64, 64, 1, 16 << 20, Duration.ofSeconds(5));
     try (TestApi api = new TestApi(slow, one)) {
       CompletableFuture<KvAnswer> held = slow.hold();
       CompletableFuture<?> first =

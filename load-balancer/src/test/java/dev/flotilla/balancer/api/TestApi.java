@@ -3,9 +3,9 @@ package dev.flotilla.balancer.api;
 import dev.flotilla.balancer.RequestMetrics;
 import dev.flotilla.balancer.access.AccessControl;
 import dev.flotilla.balancer.access.AccessSource;
-import dev.flotilla.balancer.gate.AuditTrail;
-import dev.flotilla.balancer.gate.Gate;
-import dev.flotilla.balancer.gate.GateLimits;
+import dev.flotilla.balancer.admission.AdmissionControl;
+import dev.flotilla.balancer.admission.AdmissionLimits;
+import dev.flotilla.balancer.admission.AuditTrail;
 import dev.flotilla.balancer.http.HttpOptions;
 import dev.flotilla.balancer.http.WebServer;
 import dev.flotilla.balancer.operator.OperatorServices;
@@ -38,21 +38,21 @@ import java.util.concurrent.CopyOnWriteArrayList;
 
 /** The real HTTP API on a free port, backed by a fake database. */
 final class TestApi implements AutoCloseable {
-  static final GateLimits LIMITS =
-      new GateLimits(4_096, 1 << 20, 8_192, 64 << 20, Duration.ofSeconds(5));
+  static final AdmissionLimits LIMITS =
+      new AdmissionLimits(4_096, 1 << 20, 8_192, 64 << 20, Duration.ofSeconds(5));
 
   private static final Duration DRAIN = Duration.ofSeconds(2);
   private static final Network NETWORK = new Network(1);
 
   final FakeKv kv;
-  final Gate gate;
+  final AdmissionControl gate;
   final BalancerWeb web;
   final WebServer server;
   final FakeOperator operator;
   final List<String> audit = new CopyOnWriteArrayList<>();
   private final HttpClient client = HttpClient.newHttpClient();
 
-  TestApi(FakeKv kv, GateLimits limits) {
+  TestApi(FakeKv kv, AdmissionLimits limits) {
     this(kv, limits, true);
   }
 
@@ -75,18 +75,18 @@ final class TestApi implements AutoCloseable {
     return new TestApi(kv, LIMITS, true, open(), drain);
   }
 
-  private TestApi(FakeKv kv, GateLimits limits, boolean chaos) {
+  private TestApi(FakeKv kv, AdmissionLimits limits, boolean chaos) {
     this(kv, limits, chaos, open(), DRAIN);
   }
 
   private TestApi(
-      FakeKv kv, GateLimits limits, boolean chaos, AccessControl access, Duration drain) {
+      FakeKv kv, AdmissionLimits limits, boolean chaos, AccessControl access, Duration drain) {
     this.kv = kv;
     this.operator = new FakeOperator(kv);
     PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     new RequestMetrics(registry, Map.of(1, "g1", 2, "g2", 3, "g3"));
     gate =
-        new Gate(
+        new AdmissionControl(
             kv,
             limits,
             access,

@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.flotilla.balancer.access.AccessControl;
 import dev.flotilla.balancer.access.Principal;
 import dev.flotilla.balancer.access.TestAccess;
-import dev.flotilla.balancer.gate.AuditTrail;
-import dev.flotilla.balancer.gate.Gate;
-import dev.flotilla.balancer.gate.Permit;
+import dev.flotilla.balancer.admission.AdmissionControl;
+import dev.flotilla.balancer.admission.AuditTrail;
+import dev.flotilla.balancer.admission.Permit;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
@@ -41,12 +41,12 @@ final class TxnAdmissionTest {
       new AuditTrail(
           new AuditTrail.Options(AuditTrail.Operations.WRITES, false), lines::add, registry);
 
-  private final Gate gate =
-      new Gate(kv, TestApi.LIMITS, new AccessControl(access, null), audit, registry);
+  private final AdmissionControl gate =
+      new AdmissionControl(kv, TestApi.LIMITS, new AccessControl(access, null), audit, registry);
 
   private Permit permit(String user) {
     Principal principal = access.current().identify(user).orElseThrow();
-    return Objects.requireNonNull(gate.enter(gate.connect("here", principal)));
+    return Objects.requireNonNull(gate.tryAdmit(gate.connect("here", principal)));
   }
 
   private static KvAnswer txn(Permit permit, String... ops) {

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.flotilla.balancer.access.AccessChangeException;
 import dev.flotilla.balancer.access.AccessChanges;
 import dev.flotilla.balancer.access.ClusterAccess;
-import dev.flotilla.balancer.access.Level;
 import dev.flotilla.balancer.access.Permissions;
+import dev.flotilla.balancer.access.Privilege;
 import dev.flotilla.balancer.access.TestAccess;
 import dev.flotilla.balancer.access.Tokens;
 import dev.flotilla.client.meta.MetaStore;
@@ -49,14 +49,14 @@ final class ClusterAccessTest {
 
   @Test
   void aNewClusterIsOpenUntilAccessIsEnabledAndThenEverywhere() {
-    Awaitility.await().until(() -> one.current().isKnown() && other.current().isKnown());
+    Awaitility.await().until(() -> one.current().isLoaded() && other.current().isLoaded());
     assertThat(one.current().isOpen()).isTrue();
 
-    one.change(AccessChanges.enableWith(Tokens.hash("first"))).join();
+    one.change(AccessChanges.enableWithRootToken(Tokens.hash("first"))).join();
     assertThat(one.current().isOpen()).isFalse();
     Awaitility.await().until(() -> !other.current().isOpen());
     Permissions root = other.current().permissions(other.current().identify("first").orElseThrow());
-    assertThat(root.includes(Level.ADMIN)).isTrue();
+    assertThat(root.includes(Privilege.ADMIN)).isTrue();
   }
 
   @Test
@@ -64,7 +64,7 @@ final class ClusterAccessTest {
     keyspace.trouble(LocalKeyspace.Trouble.NO_LEADER);
     try (ClusterAccess late = new ClusterAccess(meta(3))) {
       world.pass(Duration.ofSeconds(5).toNanos());
-      assertThat(late.current().isKnown()).isFalse();
+      assertThat(late.current().isLoaded()).isFalse();
 
       keyspace.trouble(LocalKeyspace.Trouble.NONE);
       world.pass(Duration.ofSeconds(5).toNanos());

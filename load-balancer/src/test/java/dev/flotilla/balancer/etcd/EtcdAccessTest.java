@@ -5,8 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.access.TestAccess;
-import dev.flotilla.balancer.gate.AuditTrail;
-import dev.flotilla.balancer.gate.GateLimits;
+import dev.flotilla.balancer.admission.AdmissionLimits;
+import dev.flotilla.balancer.admission.AuditTrail;
 import dev.flotilla.proto.access.v1.AccessTable;
 import dev.flotilla.proto.etcd.v3.AuthGrpc;
 import dev.flotilla.proto.etcd.v3.AuthRoleGetRequest;
@@ -66,8 +66,8 @@ final class EtcdAccessTest {
   private static final Queue<String> AUDIT = new ConcurrentLinkedQueue<>();
 
   /** A caller's share of memory is 32 MiB. */
-  private static final GateLimits LIMITS =
-      new GateLimits(4_096, 1 << 20, 8_192, 128 << 20, Duration.ofSeconds(5));
+  private static final AdmissionLimits LIMITS =
+      new AdmissionLimits(4_096, 1 << 20, 8_192, 128 << 20, Duration.ofSeconds(5));
 
   private static final TestEtcd ETCD =
       new TestEtcd(

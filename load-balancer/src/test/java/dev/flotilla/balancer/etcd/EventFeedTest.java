@@ -60,7 +60,7 @@ final class EventFeedTest {
     }
 
     @Override
-    protected boolean take(List<Event> events, long upTo) {
+    protected boolean onEvents(List<Event> events, long upTo) {
       if (breaks) {
         throw new AssertionError("as the test wants it");
       }
@@ -76,12 +76,12 @@ final class EventFeedTest {
     }
 
     @Override
-    protected void failed() {
+    protected void onFailure() {
       broken = true;
     }
 
     @Override
-    protected void compacted(long compactRevision) {
+    protected void onCompacted(long compactRevision) {
       lostBefore = compactRevision;
     }
 
@@ -89,7 +89,7 @@ final class EventFeedTest {
       return history.stream()
           .filter(event -> event.getKv().getModRevision() >= start)
           .filter(event -> interval.contains(event.getKv().getKey()))
-          .map(event -> previous ? event : event.toBuilder().clearPrevKv().build())
+          .map(event -> wantsPrevValues ? event : event.toBuilder().clearPrevKv().build())
           .toList();
     }
   }
@@ -218,7 +218,7 @@ final class EventFeedTest {
     write(put("a", "1"));
     long newest = write(put("a", "2"));
 
-    CompletableFuture<?> reached = feed.reach(newest);
+    CompletableFuture<?> reached = feed.awaitRevision(newest);
     assertThat(reached.isDone()).isFalse();
     world.run();
     assertThat(reached.isDone()).isTrue();
@@ -229,7 +229,7 @@ final class EventFeedTest {
 
     assertThat(live.lostBefore).isZero();
     assertThat(live.seen).hasSize(2);
-    CompletableFuture<?> never = feed.reach(newest + 5);
+    CompletableFuture<?> never = feed.awaitRevision(newest + 5);
     world.pass(2 * SECOND);
     assertThat(never.isDone()).as("it does not wait for ever").isTrue();
   }
@@ -374,10 +374,10 @@ final class EventFeedTest {
         () -> {
           throw new IllegalStateException("as the test wants it");
         };
-    feed.listen(bug);
+    feed.addListener(bug);
     write(put("a", "1"));
     assertThatIllegalStateException().isThrownBy(world::run);
-    feed.ignore(bug);
+    feed.removeListener(bug);
     world.run();
     assertThat(first.broken).isTrue();
 

@@ -18,7 +18,7 @@ public final class FakeHostCluster implements HostCluster {
   public volatile List<String> clientUrls = List.of();
 
   @Override
-  public int level() {
+  public int featureLevel() {
     return level;
   }
 

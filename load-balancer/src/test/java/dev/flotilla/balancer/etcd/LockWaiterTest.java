@@ -3,9 +3,9 @@ package dev.flotilla.balancer.etcd;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.balancer.admission.Permit;
+import dev.flotilla.balancer.admission.TestGates;
 import dev.flotilla.balancer.etcd.LocalKeyspace.Trouble;
-import dev.flotilla.balancer.gate.Permit;
-import dev.flotilla.balancer.gate.TestGates;
 import dev.flotilla.client.lock.LockKeys;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.proto.mvcc.v1.Command;

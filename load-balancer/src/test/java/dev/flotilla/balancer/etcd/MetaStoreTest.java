@@ -93,9 +93,9 @@ final class MetaStoreTest {
   void theMembersOfAGroupAreWrittenAgainWhenTheirNodesHaveMoved() throws IOException {
     put("layout/groups/1", "");
     for (String address : List.of("before:1", "now:1")) {
-      MetaLayout.change(meta, 1, members(5, address)).join();
+      MetaLayout.updateMembers(meta, 1, members(5, address)).join();
     }
-    MetaLayout.change(meta, 1, members(4, "long-ago:1")).join();
+    MetaLayout.updateMembers(meta, 1, members(4, "long-ago:1")).join();
     assertThat(
             GroupLayout.parseFrom(meta.get("layout/groups/1").join().orElseThrow().value())
                 .getMembers())
@@ -115,11 +115,13 @@ final class MetaStoreTest {
     keyspace.trouble(Trouble.ANSWERS_LOST);
     assertThatThrownBy(() -> put("a", "1"))
         .cause()
-        .isInstanceOfSatisfying(MetaException.class, e -> assertThat(e.isUnknown()).isTrue());
+        .isInstanceOfSatisfying(
+            MetaException.class, e -> assertThat(e.isOutcomeUnknown()).isTrue());
     keyspace.trouble(Trouble.NO_LEADER);
     assertThatThrownBy(() -> put("a", "2"))
         .cause()
-        .isInstanceOfSatisfying(MetaException.class, e -> assertThat(e.isUnknown()).isFalse());
+        .isInstanceOfSatisfying(
+            MetaException.class, e -> assertThat(e.isOutcomeUnknown()).isFalse());
   }
 
   @Test

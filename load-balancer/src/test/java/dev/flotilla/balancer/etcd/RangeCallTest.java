@@ -3,11 +3,11 @@ package dev.flotilla.balancer.etcd;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.balancer.gate.Gate;
-import dev.flotilla.balancer.gate.GateLimits;
-import dev.flotilla.balancer.gate.NoGroups;
-import dev.flotilla.balancer.gate.Permit;
-import dev.flotilla.balancer.gate.TestGates;
+import dev.flotilla.balancer.admission.AdmissionControl;
+import dev.flotilla.balancer.admission.AdmissionLimits;
+import dev.flotilla.balancer.admission.NoGroups;
+import dev.flotilla.balancer.admission.Permit;
+import dev.flotilla.balancer.admission.TestGates;
 import dev.flotilla.client.lock.LockKeys;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.proto.mvcc.v1.Command;
@@ -38,13 +38,13 @@ final class RangeCallTest {
       new EtcdStore(keyspace, LocalKeyspace.GROUP, EtcdIdentity.of("test", 1, "http://here"));
 
   /** A caller has room for an answer of 16 MiB, the least that there is. */
-  private final Gate gate =
+  private final AdmissionControl gate =
       TestGates.open(
           new NoGroups(),
-          new GateLimits(64, 64, 8, 1, Duration.ofSeconds(5)),
+          new AdmissionLimits(64, 64, 8, 1, Duration.ofSeconds(5)),
           new SimpleMeterRegistry());
 
-  private final Permit permit = gate.enter(gate.connect("somebody"));
+  private final Permit permit = gate.tryAdmit(gate.connect("somebody"));
 
   @AfterEach
   void close() {
@@ -88,7 +88,7 @@ final class RangeCallTest {
   @Test
   void aLargeAnswerOfAReadOnlyTransactionWaitsForMemoryAndHoldsIt() {
     putMegabytes(2);
-    Permit other = gate.uncounted(permit.caller());
+    Permit other = gate.newUncountedPermit(permit.caller());
     assertThat(other.tryReserve(16 * MEGABYTE)).isTrue();
 
     CompletableFuture<TxnResponse> large = readInTransaction(RangeCall.prefix(PREFIX));
@@ -155,12 +155,13 @@ final class RangeCallTest {
   @Test
   void oneAnswerMayBeLargerThanItsCallersShare() {
     putMegabytes(70);
-    Gate ofABalancer =
+    AdmissionControl ofABalancer =
         TestGates.open(
             new NoGroups(),
-            new GateLimits(64, 64, 8, 90 * MEGABYTE, Duration.ofSeconds(5)),
+            new AdmissionLimits(64, 64, 8, 90 * MEGABYTE, Duration.ofSeconds(5)),
             new SimpleMeterRegistry());
-    EtcdCall call = new EtcdCall(ofABalancer.enter(ofABalancer.connect("somebody")), null, false);
+    EtcdCall call =
+        new EtcdCall(ofABalancer.tryAdmit(ofABalancer.connect("somebody")), null, false);
 
     assertThat(RangeCall.read(store, call, RangeCall.prefix(PREFIX).build()).join().getKvsCount())
         .isEqualTo(70);
@@ -179,7 +180,7 @@ final class RangeCallTest {
             store.identity());
     List<CompletableFuture<RangeResponse>> reads = new ArrayList<>();
     for (int i = 0; i < 6; i++) {
-      Permit own = gate.uncounted(permit.caller());
+      Permit own = gate.newUncountedPermit(permit.caller());
       reads.add(
           RangeCall.read(slow, new EtcdCall(own, null, false), RangeCall.prefix(PREFIX).build())
               .whenComplete((_, _) -> pages.add(own::close)));
@@ -216,7 +217,7 @@ final class RangeCallTest {
   @Test
   void aTransactionThatWritesAndReadsMuchWaitsForMemoryBeforeItWrites() {
     putMegabytes(2);
-    Permit other = gate.uncounted(permit.caller());
+    Permit other = gate.newUncountedPermit(permit.caller());
     assertThat(other.tryReserve(16 * MEGABYTE)).isTrue();
 
     CompletableFuture<TxnResponse> large = writeAndRead(RangeCall.prefix(PREFIX), permit);
@@ -233,11 +234,12 @@ final class RangeCallTest {
   void aTransactionThatReadsOneKeyWaitsOnlyBehindAnswersThatDidNotFit() {
     putMegabytes(1);
     RangeRequest.Builder one = RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("k00"));
-    Permit other = gate.uncounted(permit.caller());
+    Permit other = gate.newUncountedPermit(permit.caller());
     assertThat(other.tryReserve(16 * MEGABYTE)).isTrue();
 
     assertThat(writeAndRead(one, permit)).isCompleted();
-    CompletableFuture<TxnResponse> next = writeAndRead(one, gate.uncounted(permit.caller()));
+    CompletableFuture<TxnResponse> next =
+        writeAndRead(one, gate.newUncountedPermit(permit.caller()));
     assertThat(next).isNotDone();
 
     permit.close();

@@ -6,8 +6,8 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.access.TestAccess;
-import dev.flotilla.balancer.gate.AuditTrail;
-import dev.flotilla.balancer.gate.TestGates;
+import dev.flotilla.balancer.admission.AuditTrail;
+import dev.flotilla.balancer.admission.TestGates;
 import dev.flotilla.control.source.EtcdSnapshotFile;
 import dev.flotilla.proto.access.v1.Level;
 import dev.flotilla.proto.etcd.v3.MaintenanceGrpc;

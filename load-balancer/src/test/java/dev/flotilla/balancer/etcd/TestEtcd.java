@@ -3,11 +3,11 @@ package dev.flotilla.balancer.etcd;
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.access.AccessControl;
 import dev.flotilla.balancer.access.AccessSource;
-import dev.flotilla.balancer.gate.AuditTrail;
-import dev.flotilla.balancer.gate.Gate;
-import dev.flotilla.balancer.gate.GateLimits;
-import dev.flotilla.balancer.gate.NoGroups;
-import dev.flotilla.balancer.gate.TestGates;
+import dev.flotilla.balancer.admission.AdmissionControl;
+import dev.flotilla.balancer.admission.AdmissionLimits;
+import dev.flotilla.balancer.admission.AuditTrail;
+import dev.flotilla.balancer.admission.NoGroups;
+import dev.flotilla.balancer.admission.TestGates;
 import dev.flotilla.client.connection.ThreadTimer;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.net.Network;
@@ -38,7 +38,7 @@ final class TestEtcd implements AutoCloseable {
       });
   final LocalKeyspace keyspace = new LocalKeyspace();
   final FakeHostCluster host = new FakeHostCluster();
-  final Gate gate;
+  final AdmissionControl gate;
   final EtcdServices services;
   final ManagedChannel channel;
   final KVGrpc.KVBlockingStub kv;
@@ -53,10 +53,13 @@ final class TestEtcd implements AutoCloseable {
   }
 
   TestEtcd(
-      AccessSource access, GateLimits limits, AuditTrail.Options audit, AuditTrail.Sink lines) {
+      AccessSource access,
+      AdmissionLimits limits,
+      AuditTrail.Options audit,
+      AuditTrail.Sink lines) {
     SimpleMeterRegistry meters = new SimpleMeterRegistry();
     gate =
-        new Gate(
+        new AdmissionControl(
             new NoGroups(),
             limits,
             new AccessControl(access, null),
@@ -75,7 +78,7 @@ final class TestEtcd implements AutoCloseable {
             network);
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
-            .intercept(new Admission(gate));
+            .intercept(new AdmissionInterceptor(gate));
     services.definitions().forEach(builder::addService);
     try {
       server = builder.build().start();

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.access.Principal;
 import dev.flotilla.balancer.access.TestAccess;
-import dev.flotilla.balancer.gate.Gate;
-import dev.flotilla.balancer.gate.NoGroups;
-import dev.flotilla.balancer.gate.TestGates;
+import dev.flotilla.balancer.admission.AdmissionControl;
+import dev.flotilla.balancer.admission.NoGroups;
+import dev.flotilla.balancer.admission.TestGates;
 import dev.flotilla.client.lock.LockKeys;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.net.Network;
@@ -77,7 +77,7 @@ final class WatchStreamTest {
   void idleWatchesAndObserversEndWithTheirPermission() {
     FakeClient<WatchResponse> watcher = watch();
     FakeClient<LeaderResponse> observer = new FakeClient<>();
-    Admission.context(Context.ROOT, TestGates.permit(access), null)
+    AdmissionInterceptor.context(Context.ROOT, TestGates.permit(access), null)
         .run(() -> new LeaderObserver(calls, KEY, observer));
     world.pass(1_000_000_000L);
     assertThat(watcher.received.getLast().getCanceled()).isFalse();
@@ -188,10 +188,11 @@ final class WatchStreamTest {
   @ValueSource(booleans = {false, true})
   void aStreamEndsWhenItsSessionExpiresSoThatItsClientResumes(boolean busy) {
     AtomicBoolean valid = new AtomicBoolean(true);
-    Gate gate = TestGates.open(new NoGroups(), TestGates.LIMITS, new SimpleMeterRegistry());
+    AdmissionControl gate =
+        TestGates.open(new NoGroups(), TestGates.LIMITS, new SimpleMeterRegistry());
     Principal principal = new Principal("ann", Set.of(), KEY, valid::get);
     FakeClient<WatchResponse> client = new FakeClient<>();
-    open(client, new EtcdCall(gate.enter(gate.connect("here", principal)), null, false), 0);
+    open(client, new EtcdCall(gate.tryAdmit(gate.connect("here", principal)), null, false), 0);
     world.pass(2_000_000_000L);
     assertThat(client.over).isFalse();
 

@@ -3,10 +3,10 @@ package dev.flotilla.balancer.exchange;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.TextFormat;
-import dev.flotilla.balancer.gate.Gate;
-import dev.flotilla.balancer.gate.NoGroups;
-import dev.flotilla.balancer.gate.Permit;
-import dev.flotilla.balancer.gate.TestGates;
+import dev.flotilla.balancer.admission.AdmissionControl;
+import dev.flotilla.balancer.admission.NoGroups;
+import dev.flotilla.balancer.admission.Permit;
+import dev.flotilla.balancer.admission.TestGates;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
@@ -31,7 +31,8 @@ final class ExchangeCallsTest {
           return CompletableFuture.completedFuture(new KvAnswer.Written(1, 2, 3, true, 4));
         }
       };
-  private final Gate gate = TestGates.open(groups, TestGates.LIMITS, new SimpleMeterRegistry());
+  private final AdmissionControl gate =
+      TestGates.open(groups, TestGates.LIMITS, new SimpleMeterRegistry());
 
   private Answer answer(String text) throws TextFormat.ParseException {
     Call call =
@@ -39,7 +40,7 @@ final class ExchangeCallsTest {
             .setTimeoutMillis(1_000)
             .setId(CommandId.newBuilder().setClientIdLow(1).setSeq(1))
             .build();
-    try (Permit permit = gate.enter(gate.connect("somebody"))) {
+    try (Permit permit = gate.tryAdmit(gate.connect("somebody"))) {
       return new ExchangeCalls(groups, null, null, null).execute(call, permit, 0).join().build();
     }
   }

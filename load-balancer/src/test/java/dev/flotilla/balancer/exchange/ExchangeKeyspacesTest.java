@@ -3,11 +3,11 @@ package dev.flotilla.balancer.exchange;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.balancer.gate.Gate;
-import dev.flotilla.balancer.gate.GateLimits;
-import dev.flotilla.balancer.gate.NoGroups;
-import dev.flotilla.balancer.gate.Permit;
-import dev.flotilla.balancer.gate.TestGates;
+import dev.flotilla.balancer.admission.AdmissionControl;
+import dev.flotilla.balancer.admission.AdmissionLimits;
+import dev.flotilla.balancer.admission.NoGroups;
+import dev.flotilla.balancer.admission.Permit;
+import dev.flotilla.balancer.admission.TestGates;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.GroupView;
@@ -53,10 +53,10 @@ final class ExchangeKeyspacesTest {
           return List.of(new GroupView(KEYSPACE, "etcd", GroupKind.MVCC, List.of(member)));
         }
       };
-  private final Gate gate =
+  private final AdmissionControl gate =
       TestGates.open(
           layouts,
-          new GateLimits(4_096, MEGABYTE, 800, 1, Duration.ofHours(1)),
+          new AdmissionLimits(4_096, MEGABYTE, 800, 1, Duration.ofHours(1)),
           new SimpleMeterRegistry());
   private final List<Long> timeouts = new ArrayList<>();
   private final ExchangeKeyspaces keyspaces =
@@ -80,7 +80,7 @@ final class ExchangeKeyspacesTest {
   }
 
   private Permit permit() {
-    return gate.enter(gate.connect("somebody"));
+    return gate.tryAdmit(gate.connect("somebody"));
   }
 
   private Permit withAllMemory() {

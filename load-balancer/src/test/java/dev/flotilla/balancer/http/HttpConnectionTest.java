@@ -2,11 +2,11 @@ package dev.flotilla.balancer.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.balancer.access.Level;
-import dev.flotilla.balancer.gate.Gate;
-import dev.flotilla.balancer.gate.GateLimits;
-import dev.flotilla.balancer.gate.NoGroups;
-import dev.flotilla.balancer.gate.TestGates;
+import dev.flotilla.balancer.access.Privilege;
+import dev.flotilla.balancer.admission.AdmissionControl;
+import dev.flotilla.balancer.admission.AdmissionLimits;
+import dev.flotilla.balancer.admission.NoGroups;
+import dev.flotilla.balancer.admission.TestGates;
 import dev.flotilla.balancer.http.Routes.Route;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.netty.channel.embedded.EmbeddedChannel;
@@ -24,16 +24,16 @@ final class HttpConnectionTest {
   private static final String HEAD = "POST /echo HTTP/1.1\r\nHost: x\r\nContent-Length: ";
 
   private final List<CompletableFuture<WebResponse>> handling = new ArrayList<>();
-  private final Gate gate =
+  private final AdmissionControl gate =
       TestGates.open(
           new NoGroups(),
-          new GateLimits(64, 64, 8, 1 << 20, Duration.ofSeconds(5)),
+          new AdmissionLimits(64, 64, 8, 1 << 20, Duration.ofSeconds(5)),
           new SimpleMeterRegistry());
   private final Routes routes =
       new Routes(
           List.of(
               Route.page("/", _ -> new WebResponse(200)),
-              Route.page("/livez", _ -> new WebResponse(200)).withLevel(Level.ANYONE),
+              Route.page("/livez", _ -> new WebResponse(200)).withLevel(Privilege.ANYONE),
               query("/slow", this::later),
               Route.page("/stream", _ -> new WebResponse(200).chunks("a/b", new ChunkedBody())),
               Route.data("POST", "/echo", 1 << 20, HttpConnectionTest::echo),
@@ -43,7 +43,7 @@ final class HttpConnectionTest {
   private final EmbeddedChannel channel = connection.channel;
 
   private static Route query(String path, Handler.Async handler) {
-    return new Route("GET", path, 0, false, Level.OBSERVE, handler, WebResponse::problem);
+    return new Route("GET", path, 0, false, Privilege.OBSERVE, handler, WebResponse::problem);
   }
 
   private static CompletableFuture<WebResponse> echo(WebRequest request) {

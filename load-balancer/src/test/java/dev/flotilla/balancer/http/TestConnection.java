@@ -1,6 +1,6 @@
 package dev.flotilla.balancer.http;
 
-import dev.flotilla.balancer.gate.Gate;
+import dev.flotilla.balancer.admission.AdmissionControl;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -18,11 +18,12 @@ import org.jspecify.annotations.Nullable;
 public final class TestConnection implements AutoCloseable {
   final EmbeddedChannel channel = new EmbeddedChannel(new HttpServerCodec());
 
-  public TestConnection(Routes routes, Gate gate) {
+  public TestConnection(Routes routes, AdmissionControl gate) {
     this(routes, null, gate);
   }
 
-  public TestConnection(Routes routes, @Nullable WebApplication application, Gate gate) {
+  public TestConnection(
+      Routes routes, @Nullable WebApplication application, AdmissionControl gate) {
     channel.freezeTime();
     HttpOptions options = HttpOptions.of("127.0.0.1", 0, Duration.ZERO);
     HttpConnections port =
@@ -35,7 +36,7 @@ public final class TestConnection implements AutoCloseable {
             ImmediateEventExecutor.INSTANCE);
     HttpConnection connection =
         new HttpConnection(
-            port, new RequestCallers(gate, Set.of("proxy"), "proxy", channel), channel);
+            port, new RequestAuthenticator(gate, Set.of("proxy"), "proxy", channel), channel);
     channel.pipeline().addLast(connection);
     connection.channelActive(channel.pipeline().lastContext());
   }

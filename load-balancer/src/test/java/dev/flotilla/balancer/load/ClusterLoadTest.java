@@ -4,17 +4,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.access.Permissions;
-import dev.flotilla.balancer.gate.NoGroups;
+import dev.flotilla.balancer.admission.NoGroups;
 import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.client.routing.LatencyPhase;
 import dev.flotilla.client.routing.Layout;
-import dev.flotilla.client.routing.TimePart;
 import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.cluster.Diagnosis;
 import dev.flotilla.control.cluster.Finding;
-import dev.flotilla.control.load.LoadBoard;
+import dev.flotilla.control.load.LoadAggregator;
 import dev.flotilla.control.load.LoadSources;
 import dev.flotilla.control.load.SlowReport;
 import dev.flotilla.control.load.TopReport;
@@ -67,7 +67,7 @@ final class ClusterLoadTest {
   }
 
   private void startBoard(String address) {
-    boards.running.put(address, new LoadBoard(nanos::get));
+    boards.running.put(address, new LoadAggregator(nanos::get));
   }
 
   private void pass(int seconds, LoneLoad... running) {
@@ -78,7 +78,7 @@ final class ClusterLoadTest {
   }
 
   private static void send(LoneLoad balancer, int count, FakeOperation operation) {
-    IntStream.range(0, count).forEach(_ -> balancer.load.ended(operation));
+    IntStream.range(0, count).forEach(_ -> balancer.load.onOperationEnd(operation));
   }
 
   private TopReport top() {
@@ -86,7 +86,7 @@ final class ClusterLoadTest {
   }
 
   private List<String> slowKeys(LoneLoad balancer) {
-    return balancer.load.slow(Permissions.ALL, 1_000).join().entries().stream()
+    return balancer.load.fetchSlowLog(Permissions.ALL, 1_000).join().entries().stream()
         .map(entry -> entry.keys().getFirst().key())
         .toList();
   }
@@ -208,21 +208,21 @@ final class ClusterLoadTest {
 
   @Test
   void boardsThatWereRestartedGetTheOlderSlowEntriesAgain() {
-    send(two, 1, new FakeOperation("old").taking(100, TimePart.LOCK));
-    send(two, 1, new FakeOperation("fast").taking(99, TimePart.LOCK));
+    send(two, 1, new FakeOperation("old").taking(100, LatencyPhase.LOCK));
+    send(two, 1, new FakeOperation("fast").taking(99, LatencyPhase.LOCK));
     pass(1, one, two);
     startBoards();
-    send(two, 1, new FakeOperation("new").taking(100, TimePart.LOCK));
+    send(two, 1, new FakeOperation("new").taking(100, LatencyPhase.LOCK));
 
     pass(2, one, two);
-    send(one, 1, new FakeOperation("own").taking(100, TimePart.LOCK));
+    send(one, 1, new FakeOperation("own").taking(100, LatencyPhase.LOCK));
 
     assertThat(slowKeys(one)).containsExactly("own", "new", "old");
   }
 
   @Test
   void aBalancerThatHasNotHeardOfAResetBringsNoEntryBack() {
-    send(two, 1, new FakeOperation("old").taking(100, TimePart.LOCK));
+    send(two, 1, new FakeOperation("old").taking(100, LatencyPhase.LOCK));
     pass(1, one, two);
 
     one.load.settings().reset().join();
@@ -235,21 +235,21 @@ final class ClusterLoadTest {
 
   @Test
   void theCommandsBehindASlowScriptDoNotPushItOut() {
-    FakeOperation script = new FakeOperation("jobs").taking(900, TimePart.COMPUTING);
+    FakeOperation script = new FakeOperation("jobs").taking(900, LatencyPhase.COMPUTING);
     script.script = "abc";
     send(one, 1, script);
-    send(one, 5_000, new FakeOperation("jobs").taking(800, TimePart.QUEUED));
+    send(one, 5_000, new FakeOperation("jobs").taking(800, LatencyPhase.QUEUED));
 
-    SlowReport slow = one.load.slow(Permissions.ALL, 1_000).join();
+    SlowReport slow = one.load.fetchSlowLog(Permissions.ALL, 1_000).join();
 
     assertThat(slow.entries().getLast().explanation())
         .isEqualTo("It spent 100 % running its script.");
     assertThat(slow.kept()).isEqualTo(1 + SlowLog.MAX_PER_CAUSE_AND_SECOND);
-    assertThat(one.load.slow.total(TimePart.QUEUED)).isEqualTo(5_000);
+    assertThat(one.load.slowLog.total(LatencyPhase.QUEUED)).isEqualTo(5_000);
   }
 
   private static FakeOperation committed(String key, int port, long endMillis) {
-    FakeOperation operation = new FakeOperation(key).taking(200, TimePart.COMMITTING);
+    FakeOperation operation = new FakeOperation(key).taking(200, LatencyPhase.COMMITTING);
     operation.connection = "10.0.0.1:" + port;
     operation.endNanos = TimeUnit.MILLISECONDS.toNanos(endMillis);
     return operation;
@@ -266,7 +266,7 @@ final class ClusterLoadTest {
     send(one, 1, committed("other", 2, 1_400));
 
     assertThat(slowKeys(one)).containsExactly("other", "script", "piped1000", "piped0");
-    assertThat(one.load.slow.total(TimePart.COMMITTING)).isEqualTo(3_002);
+    assertThat(one.load.slowLog.total(LatencyPhase.COMMITTING)).isEqualTo(3_002);
   }
 
   @Test
@@ -281,7 +281,7 @@ final class ClusterLoadTest {
   void aLargeValueASlowScriptAndAFailingGroupStandOut() {
     FakeOperation large = new FakeOperation("large");
     large.bytes = 1 << 20;
-    FakeOperation script = new FakeOperation("jobs").taking(900, TimePart.COMPUTING);
+    FakeOperation script = new FakeOperation("jobs").taking(900, LatencyPhase.COMPUTING);
     script.script = "abc";
     FakeOperation failed = new FakeOperation("lost");
     failed.outcome = OperationOutcome.FAILED;

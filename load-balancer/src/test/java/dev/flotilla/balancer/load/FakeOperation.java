@@ -1,7 +1,7 @@
 package dev.flotilla.balancer.load;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.client.routing.TimePart;
+import dev.flotilla.client.routing.LatencyPhase;
 import java.util.concurrent.TimeUnit;
 
 /** A GET of Redis on one key, until a test changes it. */
@@ -13,14 +13,14 @@ public final class FakeOperation implements OperationRecord {
   public long endNanos;
   public long bytes = 20;
   public long nanos = 200_000;
-  public TimePart cause = TimePart.READING;
+  public LatencyPhase cause = LatencyPhase.READING;
   public OperationOutcome outcome = OperationOutcome.OK;
 
   public FakeOperation(String key) {
     this.key = ByteString.copyFromUtf8(key);
   }
 
-  public FakeOperation taking(long millis, TimePart part) {
+  public FakeOperation taking(long millis, LatencyPhase part) {
     nanos = TimeUnit.MILLISECONDS.toNanos(millis);
     cause = part;
     return this;
@@ -108,6 +108,6 @@ public final class FakeOperation implements OperationRecord {
 
   @Override
   public TimeSpent timeSpent() {
-    return TimeSpent.allIn(cause, nanos);
+    return TimeSpent.ofSinglePhase(cause, nanos);
   }
 }

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.balancer.gate.NoGroups;
+import dev.flotilla.balancer.admission.NoGroups;
 import dev.flotilla.client.ring.SlotTable;
-import dev.flotilla.client.routing.TimePart;
+import dev.flotilla.client.routing.LatencyPhase;
 import dev.flotilla.control.load.LoadTable;
 import dev.flotilla.control.load.LoadTable.Subject;
 import dev.flotilla.control.load.LoadTable.Sums;
@@ -35,7 +35,7 @@ final class LoadCounterTest {
   @Test
   void aLightLoadIsCountedExactlyAndForgottenAfterTenSeconds() {
     FakeOperation once = new FakeOperation("a");
-    counter.ended(once);
+    counter.onOperationEnd(once);
     counter.collect(SLOTS, 2 * SECOND);
 
     assertThat(key(counter.window(), "a").calls).isEqualTo(0.5);
@@ -54,13 +54,14 @@ final class LoadCounterTest {
     hot.user = "anna";
     FakeOperation large = new FakeOperation("large");
     large.bytes = 1 << 20;
-    FakeOperation script = new FakeOperation("jobs").taking(900, TimePart.COMPUTING);
+    FakeOperation script = new FakeOperation("jobs").taking(900, LatencyPhase.COMPUTING);
     script.script = "abc";
     FakeOperation other = new FakeOperation("");
     for (int second = 1; second <= 10; second++) {
       for (int i = 0; i < 100_000; i++) {
         other.key = ordinary[random.nextInt(ordinary.length)];
-        counter.ended(i % 10 == 0 ? hot : i % 10_000 == 1 ? large : i == 2 ? script : other);
+        counter.onOperationEnd(
+            i % 10 == 0 ? hot : i % 10_000 == 1 ? large : i == 2 ? script : other);
       }
       counter.collect(SLOTS, second * SECOND);
     }
@@ -80,7 +81,7 @@ final class LoadCounterTest {
   @Test
   void countingAllocatesNothing() {
     FakeOperation get = new FakeOperation("a");
-    Runnable second = () -> IntStream.range(0, 100_000).forEach(_ -> counter.ended(get));
+    Runnable second = () -> IntStream.range(0, 100_000).forEach(_ -> counter.onOperationEnd(get));
     for (int i = 1; i <= 4; i++) {
       second.run();
       counter.collect(SLOTS, i * SECOND);
@@ -98,7 +99,8 @@ final class LoadCounterTest {
   @Test
   void noOperationIsLostBetweenThreadsAndCollections() throws InterruptedException {
     Runnable work =
-        () -> IntStream.range(0, 20_000).forEach(_ -> counter.ended(new FakeOperation("a")));
+        () ->
+            IntStream.range(0, 20_000).forEach(_ -> counter.onOperationEnd(new FakeOperation("a")));
     List<Thread> threads =
         IntStream.range(0, 40)
             .mapToObj(i -> (i % 10 == 0 ? Thread.ofVirtual() : Thread.ofPlatform()).start(work))

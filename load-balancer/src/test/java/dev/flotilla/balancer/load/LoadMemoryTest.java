@@ -3,8 +3,8 @@ package dev.flotilla.balancer.load;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.balancer.access.Permissions;
-import dev.flotilla.balancer.gate.NoGroups;
-import dev.flotilla.client.routing.TimePart;
+import dev.flotilla.balancer.admission.NoGroups;
+import dev.flotilla.client.routing.LatencyPhase;
 import dev.flotilla.control.load.SlowEntries;
 import java.lang.management.ManagementFactory;
 import org.junit.jupiter.api.Tag;
@@ -28,7 +28,8 @@ final class LoadMemoryTest {
       FakeOperation operation = new FakeOperation(i % 100 == 0 ? i + padding : "key" + i);
       operation.user = "user" + i % 10_000;
       operation.script = i % 7 == 0 ? "script" + i : null;
-      lone.load.ended(i % 100 == 0 ? operation.taking(500, TimePart.READING) : operation);
+      lone.load.onOperationEnd(
+          i % 100 == 0 ? operation.taking(500, LatencyPhase.READING) : operation);
       if (i % 250_000 == 0) {
         most = i % 2_000_000 == 0 ? Math.max(most, usedHeap() - before) : most;
         lone.passSecond();
@@ -38,6 +39,6 @@ final class LoadMemoryTest {
     assertThat(most).isLessThan(12 << 20);
     assertThat(lone.load.counter.window().toProto().getSerializedSize()).isLessThan(128 << 10);
     assertThat(lone.load.top(Permissions.ALL, 1).join().total().calls()).isEqualTo(250_000);
-    assertThat(lone.load.slow().join().entries()).hasSize(SlowEntries.MAX_ENTRIES);
+    assertThat(lone.load.fetchSlowLog().join().entries()).hasSize(SlowEntries.MAX_ENTRIES);
   }
 }

@@ -2,7 +2,7 @@ package dev.flotilla.balancer.load;
 
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.request.KvService;
-import dev.flotilla.control.load.LoadBoardCalls;
+import dev.flotilla.control.load.LoadAggregatorCalls;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Random;
@@ -21,7 +21,7 @@ public final class LoneLoad {
     this("here:8080", cluster, new MemoryBoards(), new AtomicLong());
   }
 
-  LoneLoad(String name, KvService cluster, LoadBoardCalls boards, AtomicLong nanos) {
+  LoneLoad(String name, KvService cluster, LoadAggregatorCalls boards, AtomicLong nanos) {
     this.nanos = nanos;
     RouterEnvironment environment =
         new RouterEnvironment(

@@ -1,7 +1,7 @@
 package dev.flotilla.balancer.load;
 
-import dev.flotilla.control.load.LoadBoard;
-import dev.flotilla.control.load.LoadBoardCalls;
+import dev.flotilla.control.load.LoadAggregator;
+import dev.flotilla.control.load.LoadAggregatorCalls;
 import dev.flotilla.proto.load.v1.LoadOfBalancers;
 import dev.flotilla.proto.load.v1.LoadPost;
 import dev.flotilla.proto.load.v1.LoadPostReply;
@@ -14,8 +14,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /** Boards by their address. Other addresses are down. */
-final class MemoryBoards implements LoadBoardCalls {
-  final Map<String, LoadBoard> running = new HashMap<>();
+final class MemoryBoards implements LoadAggregatorCalls {
+  final Map<String, LoadAggregator> running = new HashMap<>();
 
   @Override
   public CompletableFuture<LoadPostReply> post(String address, LoadPost post) {
@@ -27,7 +27,7 @@ final class MemoryBoards implements LoadBoardCalls {
     return call(address, board -> board.read(query));
   }
 
-  private <A> CompletableFuture<A> call(String address, Function<LoadBoard, A> call) {
+  private <A> CompletableFuture<A> call(String address, Function<LoadAggregator, A> call) {
     return running.containsKey(address)
         ? CompletableFuture.completedFuture(call.apply(running.get(address)))
         : CompletableFuture.failedFuture(new IOException("down"));

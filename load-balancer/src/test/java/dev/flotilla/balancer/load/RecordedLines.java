@@ -1,7 +1,7 @@
 package dev.flotilla.balancer.load;
 
-import dev.flotilla.balancer.gate.Gate;
-import dev.flotilla.client.routing.TimePart;
+import dev.flotilla.balancer.admission.AdmissionControl;
+import dev.flotilla.client.routing.LatencyPhase;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -12,17 +12,17 @@ import java.util.stream.IntStream;
 public final class RecordedLines implements OperationListener {
   public final List<String> lines = new CopyOnWriteArrayList<>();
   public final List<Long> nanos = new CopyOnWriteArrayList<>();
-  public final List<Map<TimePart, Long>> parts = new CopyOnWriteArrayList<>();
+  public final List<Map<LatencyPhase, Long>> parts = new CopyOnWriteArrayList<>();
   public final List<Long> sentBytes = new CopyOnWriteArrayList<>();
 
-  public static RecordedLines of(Gate gate) {
+  public static RecordedLines of(AdmissionControl gate) {
     RecordedLines recorded = new RecordedLines();
     gate.recorder().addListener(recorded);
     return recorded;
   }
 
   @Override
-  public void ended(OperationRecord operation) {
+  public void onOperationEnd(OperationRecord operation) {
     List<String> keys =
         IntStream.range(0, operation.keyCount())
             .mapToObj(i -> operation.keyPrefix().concat(operation.key(i)).toStringUtf8())

@@ -222,7 +222,8 @@ final class ConnectionEndTest {
   void aSubscriberThatHasMissedMessagesStillGetsTheRepliesToItsCommands() throws IOException {
     RespSocket client = port.connect().write("get slow\r\n");
     await(() -> !port.requests.isEmpty());
-    port.onConnection(connection -> connection.disconnect(Subscriber.Fault.MISSED_MESSAGES));
+    port.onConnection(
+        connection -> connection.disconnect(Subscriber.DisconnectReason.MISSED_MESSAGES));
     port.slow.complete(new KvAnswer.Absent(1, 1));
     assertThat(client.readAll()).containsExactly("$-1");
     assertThat(log).singleElement().asString().contains("reason=missed_messages");

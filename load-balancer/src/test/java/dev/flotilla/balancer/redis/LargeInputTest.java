@@ -30,7 +30,7 @@ final class LargeInputTest {
 
   @AfterEach
   void allIsGivenBack() throws Exception {
-    SpareMemory spare = port.port().clients().spare();
+    OverflowMemory spare = port.port().clients().overflow();
     port.close();
     threads.close();
     assertThat(port.dropped("memory")).isZero();
@@ -82,7 +82,7 @@ final class LargeInputTest {
   void aWatchOfTooManyKeysNamesTheRemedyAndMakesExecFail() throws IOException {
     RespSocket client = port.connect();
     assertThat(client.call("WATCH" + " k".repeat(524_289)))
-        .isEqualTo("-ERR a command may have at most 524288 keys" + InputLimits.REMEDY);
+        .isEqualTo("-ERR a command may have at most 524288 keys" + InputLimits.RAISE_LIMIT_HINT);
     client.call("MULTI");
     assertThat(client.call("EXEC")).isEqualTo("*-1");
   }

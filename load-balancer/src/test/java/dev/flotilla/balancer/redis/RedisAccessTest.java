@@ -8,7 +8,7 @@ import dev.flotilla.balancer.access.AccessControl;
 import dev.flotilla.balancer.access.AccessRules;
 import dev.flotilla.balancer.access.TestAccess;
 import dev.flotilla.balancer.access.TestIssuer;
-import dev.flotilla.balancer.gate.AuditTrail;
+import dev.flotilla.balancer.admission.AuditTrail;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.proto.access.v1.AccessTable;
 import dev.flotilla.proto.access.v1.Level;
@@ -183,7 +183,7 @@ final class RedisAccessTest {
 
   @Test
   void nothingIsServedBeforeTheRulesAreKnown() throws IOException {
-    port.access = new AccessControl(() -> AccessRules.UNKNOWN, null);
+    port.access = new AccessControl(() -> AccessRules.NOT_LOADED, null);
     port.port();
     port.pass(5);
     for (String command : List.of("GET a", "PING", "MGET a b c d e f g h i j k l")) {
@@ -194,7 +194,7 @@ final class RedisAccessTest {
   /** After an error to one of them, ioredis fails its SUBSCRIBE too, which ends its process. */
   @Test
   void aHandshakeOrSubscriptionWaitsForTheRulesAndThenGetsNoReply() throws IOException {
-    port.access = new AccessControl(() -> AccessRules.UNKNOWN, null);
+    port.access = new AccessControl(() -> AccessRules.NOT_LOADED, null);
     port.port();
     port.pass(5);
     for (String command : List.of("AUTH anna", "INFO", "SUBSCRIBE a")) {
@@ -210,7 +210,7 @@ final class RedisAccessTest {
 
   @Test
   void theRestOfAMultiDoesNotRunWhenTheRulesArriveAfterItsStart() throws IOException {
-    AtomicReference<AccessRules> rules = new AtomicReference<>(AccessRules.UNKNOWN);
+    AtomicReference<AccessRules> rules = new AtomicReference<>(AccessRules.NOT_LOADED);
     port.access = new AccessControl(rules::get, null);
     RespSocket client = port.connect();
     port.pass(5);

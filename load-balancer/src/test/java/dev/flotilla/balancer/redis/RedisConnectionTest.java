@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.balancer.gate.Permit;
+import dev.flotilla.balancer.admission.Permit;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.redis.resp.Reply;
@@ -78,8 +78,8 @@ final class RedisConnectionTest {
   /** Takes the gate's memory, as the caller's other requests would. */
   private Permit fillTheGate() throws IOException {
     port.port();
-    Permit permit = port.gate().uncounted(port.gate().connect("127.0.0.1"));
-    assertThat(permit.bodies().tryAdd(32 << 20)).isTrue();
+    Permit permit = port.gate().newUncountedPermit(port.gate().connect("127.0.0.1"));
+    assertThat(permit.bodyMemory().tryAdd(32 << 20)).isTrue();
     return permit;
   }
 
@@ -222,7 +222,7 @@ final class RedisConnectionTest {
       assertThat(pipelined.substring(0, Math.min(80, pipelined.length())))
           .isEqualTo("-TRYAGAIN the balancer has no memory for the reply");
       RespSocket alone = narrow().write("get large\r\n");
-      await(() -> !port.port().clients().spare().repeatedRead.isAvailable());
+      await(() -> !port.port().clients().overflow().readRetry.isAvailable());
       for (RespSocket client : List.of(unread.getLast(), alone, unread.getFirst())) {
         assertThat(client.read().length()).isGreaterThan(12 << 20);
       }
@@ -263,14 +263,14 @@ final class RedisConnectionTest {
     int cut = whole.length() / 2;
     List<RespSocket> clients = new ArrayList<>();
     try (Permit others = fillTheGate()) {
-      others.bodies().release(4 << 20);
+      others.bodyMemory().release(4 << 20);
       List<Future<RespSocket>> halves = new ArrayList<>();
       for (int i = 0; i < 12; i++) {
         RespSocket client = port.connect();
         halves.add(threads.submit(() -> client.write(whole.substring(0, cut))));
         clients.add(client);
       }
-      await(() -> !port.port().clients().spare().largeInput.isAvailable());
+      await(() -> !port.port().clients().overflow().largeInput.isAvailable());
       List<Future<String>> replies = new ArrayList<>();
       for (Future<RespSocket> half : halves) {
         replies.add(threads.submit(() -> half.get().write(whole.substring(cut)).read()));
@@ -369,9 +369,9 @@ final class RedisConnectionTest {
     assertThat(other.write(RespSocket.command("EVAL", script, "1", "list")).read())
         .contains("exceeds the limit of 1048576 bytes");
 
-    port.gate().learnValueLimit(1 << 20);
+    port.gate().updateValueLimit(1 << 20);
     assertThat(other.call(push)).startsWith("-ERR an element exceeds the limit of 1048576 bytes");
-    port.gate().learnValueLimit(4 << 20);
+    port.gate().updateValueLimit(4 << 20);
     assertThat(other.call(push)).isEqualTo(":1");
   }
 
@@ -382,7 +382,7 @@ final class RedisConnectionTest {
     String script = "return redis.call('RPUSH', KEYS[1], string.rep('x', 2097152))";
     client.write(RespSocket.command("GET", "a") + RespSocket.command("EVAL", script, "1", "list"));
     assertThat(client.read()).isEqualTo("$-1");
-    port.gate().learnValueLimit(4 << 20);
+    port.gate().updateValueLimit(4 << 20);
     assertThat(client.read()).isEqualTo(":1");
   }
 

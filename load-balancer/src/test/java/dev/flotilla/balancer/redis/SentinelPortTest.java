@@ -204,7 +204,7 @@ final class SentinelPortTest {
 
   @Test
   void anIpv6AddressHasNoBrackets() {
-    assertThat(SentinelReplies.spaced("[fd00::1]:6379")).isEqualTo("fd00::1 6379");
+    assertThat(SentinelReplies.eventAddress("[fd00::1]:6379")).isEqualTo("fd00::1 6379");
   }
 
   @Test

@@ -5,7 +5,7 @@ import static dev.flotilla.testing.RespSocket.CLOSED;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.flotilla.balancer.gate.Permit;
+import dev.flotilla.balancer.admission.Permit;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.testing.RespSocket;
 import java.io.IOException;
@@ -123,8 +123,8 @@ final class SeveralLoopsTest {
   void theConnectionWithTheMostRepliesIsClosedAlsoIfAnotherLoopPassesTheLimit() throws IOException {
     List<RespSocket> all = connectAll();
     List<RedisClient> connections = connections();
-    try (Permit full = port.gate().uncounted(port.gate().connect("127.0.0.1"))) {
-      assertThat(full.bodies().tryAdd(32 << 20)).isTrue();
+    try (Permit full = port.gate().newUncountedPermit(port.gate().connect("127.0.0.1"))) {
+      assertThat(full.bodyMemory().tryAdd(32 << 20)).isTrue();
       push(connections.getFirst(), 30);
       assertThat(port.dropped("memory")).isZero();
       push(connections.get(1), 16);

@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.access.AccessControl;
 import dev.flotilla.balancer.access.AccessSource;
+import dev.flotilla.balancer.admission.AdmissionControl;
+import dev.flotilla.balancer.admission.AdmissionLimits;
+import dev.flotilla.balancer.admission.AuditTrail;
+import dev.flotilla.balancer.admission.NoGroups;
 import dev.flotilla.balancer.cache.CacheLoop;
-import dev.flotilla.balancer.gate.AuditTrail;
-import dev.flotilla.balancer.gate.Gate;
-import dev.flotilla.balancer.gate.GateLimits;
-import dev.flotilla.balancer.gate.NoGroups;
 import dev.flotilla.balancer.http.HttpOptions;
 import dev.flotilla.balancer.load.ClusterLoad;
 import dev.flotilla.balancer.load.LoneLoad;
@@ -97,7 +97,7 @@ final class TestRedisPort implements AutoCloseable {
   private final AtomicLong nanos = new AtomicLong();
   private Network network;
   private final Deque<AutoCloseable> open = new ArrayDeque<>();
-  private Gate gate;
+  private AdmissionControl gate;
   private LoneLoad lone;
   private RedisHost host;
   private RedisPort port;
@@ -119,14 +119,14 @@ final class TestRedisPort implements AutoCloseable {
       }
       if (request instanceof KvRequest.DueKeys) {
         return CompletableFuture.completedFuture(
-            new KvAnswer.Due(1, 1, DueKeyPage.getDefaultInstance()));
+            new KvAnswer.DueKeys(1, 1, DueKeyPage.getDefaultInstance()));
       }
       if (request instanceof KvRequest.Count) {
         KeyspaceCount.Builder count =
             KeyspaceCount.newBuilder().setState(KeyspaceCount.State.STATE_COUNTED);
         count.addDatabasesBuilder().setKeys(42);
         return CompletableFuture.completedFuture(
-            new KvAnswer.Counted(1, 1, count.build(), 1, false));
+            new KvAnswer.KeyCounts(1, 1, count.build(), 1, false));
       }
       requests.add(request);
       if (request instanceof KvRequest.Read read) {
@@ -184,8 +184,8 @@ final class TestRedisPort implements AutoCloseable {
       open.push(trail);
       open.push(timer::close);
       int valueBytes = followsValueLimit ? 4 << 20 : 1 << 20;
-      GateLimits limits =
-          new GateLimits(
+      AdmissionLimits limits =
+          new AdmissionLimits(
               4_096,
               valueBytes,
               followsValueLimit,
@@ -193,7 +193,7 @@ final class TestRedisPort implements AutoCloseable {
               memoryBytes,
               Duration.ofSeconds(5));
       Cluster cluster = new Cluster();
-      gate = new Gate(cluster, limits, access, trail, registry);
+      gate = new AdmissionControl(cluster, limits, access, trail, registry);
       RouterEnvironment environment = new RouterEnvironment(nanos::get, timer, new Random(1));
       // Without groups to ask, a watch begins at once and never has an event.
       KeyFeeds feeds =
@@ -260,7 +260,7 @@ final class TestRedisPort implements AutoCloseable {
     return lone;
   }
 
-  Gate gate() {
+  AdmissionControl gate() {
     return gate;
   }
 
@@ -284,7 +284,7 @@ final class TestRedisPort implements AutoCloseable {
   void pass(int seconds) {
     for (int i = 0; i < seconds; i++) {
       nanos.addAndGet(TimeUnit.SECONDS.toNanos(1));
-      port.check();
+      port.checkTimeouts();
     }
   }
 
@@ -295,7 +295,7 @@ final class TestRedisPort implements AutoCloseable {
 
   /** The connected clients, the oldest first. */
   List<RedisClient> clients() {
-    return port.clients().ask(client -> client).join();
+    return port.clients().collect(client -> client).join();
   }
 
   static void onLoopOf(RedisClient client, Consumer<ClientConnection> action) {

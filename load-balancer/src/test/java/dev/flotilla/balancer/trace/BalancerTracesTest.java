@@ -12,7 +12,7 @@ final class BalancerTracesTest {
   private static final String ENDPOINT = "otel.exporter.otlp.endpoint";
 
   private static boolean isWanted(Map<String, String> settings) {
-    return BalancerTraces.isWanted(name -> settings.getOrDefault(name, ""));
+    return BalancerTraces.isEnabled(name -> settings.getOrDefault(name, ""));
   }
 
   @Test

@@ -100,12 +100,14 @@ final class ClusterWatchTest {
 
   @Test
   void theWaitForTheFirstLeadersIsNoOutage() {
-    assertThat(pastAfterAStartOf(2)).isNotEmpty().allMatch(sample -> sample.lost().isEmpty());
+    assertThat(pastAfterAStartOf(2))
+        .isNotEmpty()
+        .allMatch(sample -> sample.unavailable().isEmpty());
   }
 
   @Test
   void aLongWaitForTheFirstLeadersIsOne() {
-    assertThat(pastAfterAStartOf(20).getFirst().lost()).containsExactly("g1");
+    assertThat(pastAfterAStartOf(20).getFirst().unavailable()).containsExactly("g1");
   }
 
   private List<StatusSample> pastAfterAStartOf(int steps) {
@@ -119,7 +121,7 @@ final class ClusterWatchTest {
       tick();
     }
     try (ClusterWatch.Watcher watcher = watch.watch(0).orElseThrow()) {
-      return watcher.past();
+      return watcher.initialHistory();
     }
   }
 
@@ -135,10 +137,10 @@ final class ClusterWatchTest {
     }
     long lostMillis = 5_000 + 390 * StatusHistory.STEP_MILLIS;
     try (ClusterWatch.Watcher watcher = watch.watch(0).orElseThrow()) {
-      assertThat(watcher.past()).hasSize(StatusHistory.MAX_SAMPLES);
-      assertThat(watcher.past())
+      assertThat(watcher.initialHistory()).hasSize(StatusHistory.MAX_SAMPLES);
+      assertThat(watcher.initialHistory())
           .allSatisfy(sample ->
-              assertThat(sample.lost())
+              assertThat(sample.unavailable())
                   .isEqualTo(sample.atMillis() < lostMillis ? List.of() : List.of("g1")));
       assertThat(next(watcher).items())
           .filteredOn(item -> item.event().kind() == ClusterEvent.Kind.QUORUM_LOST)
@@ -193,7 +195,7 @@ final class ClusterWatchTest {
       nodes.silent.clear();
       tick();
       ClusterWatch.Update started = next(watcher);
-      assertThat(started.snapshot().cluster().groups().getFirst().takesWrites()).isTrue();
+      assertThat(started.snapshot().cluster().groups().getFirst().acceptsWrites()).isTrue();
       assertThat(texts(started)).isEmpty();
     }
   }

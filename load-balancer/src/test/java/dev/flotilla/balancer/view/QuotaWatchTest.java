@@ -13,7 +13,7 @@ import dev.flotilla.control.cluster.Finding;
 import dev.flotilla.control.ring.Ring;
 import dev.flotilla.control.ring.RingGroup;
 import dev.flotilla.control.state.ClusterState;
-import dev.flotilla.control.state.Genesis;
+import dev.flotilla.control.state.InitialClusterState;
 import dev.flotilla.control.state.StateChange;
 import dev.flotilla.control.state.StateKeys;
 import dev.flotilla.proto.kv.v1.Command;
@@ -46,7 +46,7 @@ final class QuotaWatchTest implements GroupCalls {
               new SplittableRandom(1)));
 
   private ClusterState state =
-      new Genesis(
+      new InitialClusterState(
               new Layout(
                   "test",
                   Ring.table(List.of(new RingGroup(1, "g1", 1)), 1),
@@ -82,7 +82,7 @@ final class QuotaWatchTest implements GroupCalls {
   private void set(Quota... quotas) {
     QuotaList list = QuotaList.newBuilder().addAllQuotas(List.of(quotas)).build();
     state = new StateChange(state).put(StateKeys.QUOTAS, list).result();
-    watch.learn(state.copy());
+    watch.updateMetadata(state.copy());
   }
 
   private void setOne() {
@@ -90,14 +90,14 @@ final class QuotaWatchTest implements GroupCalls {
   }
 
   private List<String> findings() {
-    return ClusterView.EMPTY.withQuotas(watch.last()).diagnosis().findings().stream()
+    return ClusterView.EMPTY.withQuotas(watch.statuses()).diagnosis().findings().stream()
         .map(Finding::text)
         .toList();
   }
 
   @Test
   void itPollsOnlyWhileThereIsAQuota() {
-    watch.learn(state.copy());
+    watch.updateMetadata(state.copy());
     assertThat(timers).isEmpty();
 
     setOne();
@@ -107,7 +107,7 @@ final class QuotaWatchTest implements GroupCalls {
     set();
     timers.remove().run();
     assertThat(timers).isEmpty();
-    assertThat(watch.last()).isEmpty();
+    assertThat(watch.statuses()).isEmpty();
   }
 
   @Test

@@ -327,7 +327,7 @@ final class MovingSlotsTest {
     KEYS.forEach(this::incrementAndWait);
     cluster.lossRate = 0.5;
     Progress progress = Progress.start(RANGE);
-    for (int i = 0; !progress.isOver(); i++) {
+    for (int i = 0; !progress.isDone(); i++) {
       CompletableFuture<Progress> step = deleteStep(progress);
       // Each step meets the move of one of its keys a little later than the step before.
       pass(2L * i + 1);
@@ -451,7 +451,7 @@ final class MovingSlotsTest {
     cluster.addGroup(2);
     pass(100);
     List<Client> clients = List.of(new Client().connect(true), new Client().connect(false));
-    var position = direct.askAllGroups(CallOptions.DEFAULT, false).result();
+    var position = direct.queryPositions(CallOptions.DEFAULT, false).result();
     pass(900);
     assertThat(clients).allMatch(client -> client.last.isPresent());
     assertThat(position.getNow(null).answers()).containsOnlyKeys(1, 2);

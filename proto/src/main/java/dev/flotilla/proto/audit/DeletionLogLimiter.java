@@ -27,8 +27,8 @@ public final class DeletionLogLimiter {
 
   private final LongSupplier nanoTime;
   private final Consumer<MassDeletion> log;
-  private final Map<Source, Bucket> databases = new LinkedHashMap<>();
-  private final Map<Source, Bucket> prefixes = new LinkedHashMap<>();
+  private final Map<Source, Bucket> flushBuckets = new LinkedHashMap<>();
+  private final Map<Source, Bucket> prefixBuckets = new LinkedHashMap<>();
   private long windowStartNanos;
 
   /**
@@ -45,7 +45,7 @@ public final class DeletionLogLimiter {
   /** Logs the deletion now, or counts it for the next summary. */
   public synchronized void add(MassDeletion deletion) {
     flushIfDue();
-    Map<Source, Bucket> buckets = deletion.getKey().isEmpty() ? databases : prefixes;
+    Map<Source, Bucket> buckets = deletion.getKey().isEmpty() ? flushBuckets : prefixBuckets;
     Source source = new Source(deletion.getCaller(), deletion.getOperation());
     if (buckets.size() >= MAX_BUCKETS && !buckets.containsKey(source)) {
       source = new Source("", deletion.getOperation());
@@ -66,7 +66,7 @@ public final class DeletionLogLimiter {
   /** Logs the summaries and starts a new window. */
   public synchronized void flush() {
     windowStartNanos = nanoTime.getAsLong();
-    for (Map<Source, Bucket> buckets : List.of(databases, prefixes)) {
+    for (Map<Source, Bucket> buckets : List.of(flushBuckets, prefixBuckets)) {
       buckets.values().removeIf(bucket -> bucket.commonPrefix == null);
       buckets.values().forEach(Bucket::endWindow);
     }

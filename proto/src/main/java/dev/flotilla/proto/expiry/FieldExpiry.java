@@ -69,9 +69,9 @@ public record FieldExpiry(
    * Returns the expiry time of the key itself, given the effective expiry time that its group
    * reports.
    */
-  public static long keyExpiryOf(ValueType type, ByteString value, long endsAtMillis) {
-    FieldExpiry header = endsAtMillis == 0 ? null : of(type, value);
-    return header == null ? endsAtMillis : header.keyExpiresAt;
+  public static long keyExpiryOf(ValueType type, ByteString value, long effectiveExpiryMillis) {
+    FieldExpiry header = effectiveExpiryMillis == 0 ? null : of(type, value);
+    return header == null ? effectiveExpiryMillis : header.keyExpiresAt;
   }
 
   public byte[] encode() {
@@ -114,7 +114,7 @@ public record FieldExpiry(
    * Returns when the key expires, either by its own TTL or with its last field, or 0 if it never
    * does.
    */
-  public long endsAt() {
+  public long effectiveExpiry() {
     return keyExpiresAt == 0 || (emptyAt != 0 && emptyAt < keyExpiresAt) ? emptyAt : keyExpiresAt;
   }
 
@@ -123,6 +123,6 @@ public record FieldExpiry(
    */
   public long dueAt() {
     long due = watermark != 0 ? watermark : nextAt;
-    return endsAt() != 0 && endsAt() <= due ? 0 : due;
+    return effectiveExpiry() != 0 && effectiveExpiry() <= due ? 0 : due;
   }
 }

@@ -15,10 +15,10 @@ public final class RoundTrip {
   /**
    * Round trips below this limit are within one data center, which all fixed timeouts allow for.
    */
-  public static final long NEAR_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+  public static final long LOCAL_LIMIT_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
   /** The minimum difference in round-trip time for preferring one node to another. */
-  public static final long NEARER_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+  public static final long MIN_DIFFERENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
   /**
    * The maximum plausible round trip of a terrestrial link. Anything longer is a fault, and must
@@ -39,8 +39,8 @@ public final class RoundTrip {
   private volatile long nanos;
 
   /** Adds a measured response time, which may include processing and queueing at either end. */
-  public void add(long nowNanos, long tookNanos) {
-    long sample = Math.max(1, tookNanos);
+  public void add(long nowNanos, long elapsedNanos) {
+    long sample = Math.max(1, elapsedNanos);
     if (nanos == 0 || nowNanos - periodStartNanos >= PERIOD_NANOS) {
       current = (current + 1) % PERIODS;
       periodStartNanos = nowNanos;
@@ -48,11 +48,11 @@ public final class RoundTrip {
       return;
     }
     shortest[current] = sample;
-    long least = sample;
+    long min = sample;
     for (long other : shortest) {
-      least = other == 0 ? least : Math.min(least, other);
+      min = other == 0 ? min : Math.min(min, other);
     }
-    nanos = least;
+    nanos = min;
   }
 
   /** Returns the minimum round-trip time, or 0 before the first sample. */
@@ -70,6 +70,6 @@ public final class RoundTrip {
    * data center, or if the round-trip time is unknown.
    */
   public static long distance(long roundTripNanos) {
-    return roundTripNanos < NEAR_NANOS ? 0 : Math.min(roundTripNanos, MAX_DISTANCE_NANOS);
+    return roundTripNanos < LOCAL_LIMIT_NANOS ? 0 : Math.min(roundTripNanos, MAX_DISTANCE_NANOS);
   }
 }

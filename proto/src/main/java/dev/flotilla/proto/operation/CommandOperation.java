@@ -181,14 +181,14 @@ public enum CommandOperation implements Operation<Command> {
 
   BATCH("batch", Levels.V0_3, false) {
     @Override
-    public List<Command> inner(Command command) {
+    public List<Command> nestedCommands(Command command) {
       return command.getBatch().getCommandsList();
     }
   },
 
   PREPARE("prepare", Levels.V0_4, false) {
     @Override
-    public List<Command> inner(Command command) {
+    public List<Command> nestedCommands(Command command) {
       return command.getPrepare().getPart().getOpsList();
     }
 
@@ -201,7 +201,7 @@ public enum CommandOperation implements Operation<Command> {
 
   COMMIT("commit", Levels.V0_4, false) {
     @Override
-    public List<Command> inner(Command command) {
+    public List<Command> nestedCommands(Command command) {
       return command.getCommit().getPart().getOpsList();
     }
 
@@ -217,7 +217,7 @@ public enum CommandOperation implements Operation<Command> {
 
   LARGE_STEP("large_step", Levels.V0_6, false) {
     @Override
-    public List<Command> inner(Command command) {
+    public List<Command> nestedCommands(Command command) {
       return command.getLargeStep().getOpsList();
     }
   },
@@ -241,14 +241,14 @@ public enum CommandOperation implements Operation<Command> {
   /** A missing operation, or an operation of a later version. */
   UNKNOWN("unknown", Integer.MAX_VALUE, false);
 
-  private final String text;
+  private final String label;
   private final int level;
-  private final boolean onKey;
+  private final boolean singleKey;
 
-  CommandOperation(String text, int level, boolean onKey) {
-    this.text = text;
+  CommandOperation(String label, int level, boolean singleKey) {
+    this.label = label;
     this.level = level;
-    this.onKey = onKey;
+    this.singleKey = singleKey;
   }
 
   public static CommandOperation of(Command command) {
@@ -288,8 +288,8 @@ public enum CommandOperation implements Operation<Command> {
   }
 
   @Override
-  public String text() {
-    return text;
+  public String label() {
+    return label;
   }
 
   @Override
@@ -303,20 +303,20 @@ public enum CommandOperation implements Operation<Command> {
       return Math.max(Levels.V0_5, level);
     }
     int needed = condition(command).hasChangeRevisionIs() ? Levels.V0_4 : level;
-    List<Command> inner = inner(command);
-    for (int i = 0; i < inner.size(); i++) {
-      CommandOperation operation = of(inner.get(i));
+    List<Command> nested = nestedCommands(command);
+    for (int i = 0; i < nested.size(); i++) {
+      CommandOperation operation = of(nested.get(i));
       // Every version skips or rejects any other nested operation.
-      if (operation.fitsTransaction()) {
-        needed = Math.max(needed, operation.level(inner.get(i)));
+      if (operation.isAllowedInTransaction()) {
+        needed = Math.max(needed, operation.level(nested.get(i)));
       }
     }
     return needed;
   }
 
   @Override
-  public boolean isOnKey() {
-    return onKey;
+  public boolean isSingleKey() {
+    return singleKey;
   }
 
   @Override
@@ -346,20 +346,20 @@ public enum CommandOperation implements Operation<Command> {
    * Returns whether the command is allowed in a batch. Commands that return values are not, because
    * the batch's response is stored for retries and must stay small.
    */
-  public final boolean fitsBatch(Command command) {
-    return onKey && !returnsValue(command);
+  public final boolean isAllowedInBatch(Command command) {
+    return singleKey && !returnsValue(command);
   }
 
   /** Returns whether the operation is allowed in a transaction. */
-  public final boolean fitsTransaction() {
-    return onKey || onlyReads();
+  public final boolean isAllowedInTransaction() {
+    return singleKey || isReadOnly();
   }
 
   /**
    * Returns whether the operation reads one key without changing it. Such operations occur only in
    * transactions.
    */
-  public final boolean onlyReads() {
+  public final boolean isReadOnly() {
     return this == CHECK || this == READ;
   }
 
@@ -368,7 +368,7 @@ public enum CommandOperation implements Operation<Command> {
   }
 
   /** Returns the operations nested in a batch or in a transaction step. */
-  public List<Command> inner(Command command) {
+  public List<Command> nestedCommands(Command command) {
     return List.of();
   }
 
@@ -377,20 +377,21 @@ public enum CommandOperation implements Operation<Command> {
    * the key's state.
    */
   @Override
-  public List<KeyUse> uses(Command command) {
-    return fitsTransaction()
+  public List<KeyRangeAccess> keyAccesses(Command command) {
+    return isAllowedInTransaction()
         ? List.of(
-            new KeyUse(KeyInterval.ofKey(key(command)), !onKey || revealsState(command), onKey))
-        : usesOfAll(inner(command));
+            new KeyRangeAccess(
+                KeyInterval.ofKey(key(command)), !singleKey || revealsState(command), singleKey))
+        : keyAccessesOfAll(nestedCommands(command));
   }
 
   /** Returns the key accesses for which the caller of these operations needs permissions. */
-  public static List<KeyUse> usesOfAll(List<Command> commands) {
-    List<KeyUse> uses = new ArrayList<>();
+  public static List<KeyRangeAccess> keyAccessesOfAll(List<Command> commands) {
+    List<KeyRangeAccess> accesses = new ArrayList<>();
     for (Command command : commands) {
-      uses.addAll(of(command).uses(command));
+      accesses.addAll(of(command).keyAccesses(command));
     }
-    return uses;
+    return accesses;
   }
 
   boolean revealsState(Command command) {
@@ -425,7 +426,7 @@ public enum CommandOperation implements Operation<Command> {
         + valueBytes(command)
         + partBytes(command)
         + command.getNote().size()
-        + bytesOfAll(inner(command));
+        + bytesOfAll(nestedCommands(command));
   }
 
   /** Returns the total size of the given operations. */
@@ -442,6 +443,6 @@ public enum CommandOperation implements Operation<Command> {
    * not charged, because the limit on their number suffices.
    */
   public int budgetBytes(Command command) {
-    return bytesOfAll(inner(command));
+    return bytesOfAll(nestedCommands(command));
   }
 }

@@ -11,19 +11,19 @@ import java.util.List;
  */
 public sealed interface Operation<M> permits CommandOperation, QueryOperation {
   /** Returns the operation's name in metrics and in the audit log. */
-  String text();
+  String label();
 
   /**
    * Returns whether the operation is routed by a single key, and therefore follows that key when
    * its slot migrates to another group.
    */
-  boolean isOnKey();
+  boolean isSingleKey();
 
   /** Returns the operation's key, or an empty key if it does not have exactly one. */
   ByteString key(M message);
 
   /** Returns the key accesses for which the caller needs permissions. */
-  List<KeyUse> uses(M message);
+  List<KeyRangeAccess> keyAccesses(M message);
 
   /**
    * Returns the feature level (the cluster-wide version that enables new formats) that the

@@ -49,11 +49,11 @@ public enum QueryOperation implements Operation<Query> {
   /** Evaluates one group's part of a read-only transaction. */
   SNAPSHOT("snapshot", Levels.V0_4, false) {
     @Override
-    public List<KeyUse> uses(Query query) {
+    public List<KeyRangeAccess> keyAccesses(Query query) {
       Snapshot snapshot = query.getSnapshot();
       return snapshot.hasScan()
-          ? List.of(new KeyUse(KeyInterval.ofKey(snapshot.getScan().getKey()), true, false))
-          : CommandOperation.usesOfAll(snapshot.getPart().getOpsList());
+          ? List.of(new KeyRangeAccess(KeyInterval.ofKey(snapshot.getScan().getKey()), true, false))
+          : CommandOperation.keyAccessesOfAll(snapshot.getPart().getOpsList());
     }
   },
 
@@ -75,14 +75,14 @@ public enum QueryOperation implements Operation<Query> {
   /** A missing operation, or an operation of a later version. */
   UNKNOWN("unknown", Integer.MAX_VALUE, false);
 
-  private final String text;
+  private final String label;
   private final int level;
-  private final boolean onKey;
+  private final boolean singleKey;
 
-  QueryOperation(String text, int level, boolean onKey) {
-    this.text = text;
+  QueryOperation(String label, int level, boolean singleKey) {
+    this.label = label;
     this.level = level;
-    this.onKey = onKey;
+    this.singleKey = singleKey;
   }
 
   public static QueryOperation of(Query query) {
@@ -101,8 +101,8 @@ public enum QueryOperation implements Operation<Query> {
   }
 
   @Override
-  public String text() {
-    return text;
+  public String label() {
+    return label;
   }
 
   @Override
@@ -111,8 +111,8 @@ public enum QueryOperation implements Operation<Query> {
   }
 
   @Override
-  public boolean isOnKey() {
-    return onKey;
+  public boolean isSingleKey() {
+    return singleKey;
   }
 
   @Override
@@ -121,8 +121,8 @@ public enum QueryOperation implements Operation<Query> {
   }
 
   @Override
-  public List<KeyUse> uses(Query query) {
-    return List.of(new KeyUse(keys(query), true, false));
+  public List<KeyRangeAccess> keyAccesses(Query query) {
+    return List.of(new KeyRangeAccess(keys(query), true, false));
   }
 
   /** Returns the size of the largest value that a single-key query may return. */

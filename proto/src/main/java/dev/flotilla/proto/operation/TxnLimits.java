@@ -33,7 +33,7 @@ public final class TxnLimits {
    * The limit that replaces {@link #MAX_BYTES} below feature level 6, and for every step that does
    * not request the higher limit.
    */
-  public static final int EARLIER_MAX_BYTES = 4 << 20;
+  public static final int LEGACY_MAX_BYTES = 4 << 20;
 
   /** The maximum size of the returned values if they are stored in the session. */
   public static final int MAX_KEPT_VALUE_BYTES = 16 << 10;
@@ -105,7 +105,7 @@ public final class TxnLimits {
   public static final int LARGE_STEP_BYTES = 1 << 20;
 
   /** The error message for a transaction that exceeds {@link #MAX_REWRITTEN_BYTES}. */
-  public static final String REWRITES_TOO_MUCH =
+  public static final String REWRITE_LIMIT_MESSAGE =
       "a transaction gives a new expiry to, or edits, up to "
           + MAX_REWRITTEN_BYTES
           + " bytes of stored values in one group; split it";
@@ -114,7 +114,7 @@ public final class TxnLimits {
 
   /** Returns the size limit of a transaction at the given feature level. */
   public static int maxBytes(int level) {
-    return level >= Levels.V0_5 ? MAX_BYTES : EARLIER_MAX_BYTES;
+    return level >= Levels.V0_5 ? MAX_BYTES : LEGACY_MAX_BYTES;
   }
 
   /**

@@ -9,10 +9,10 @@ public final class ValueLimits {
    * The maximum value size of a cluster that was bootstrapped before release 0.5. No cluster has a
    * lower limit.
    */
-  public static final int EARLIER_BYTES = 1 << 20;
+  public static final int LEGACY_MAX_BYTES = 1 << 20;
 
   /** The error message for a value above the limit. Clients match on this text. */
-  public static final String REFUSAL = "the value is too long";
+  public static final String TOO_LONG_MESSAGE = "the value is too long";
 
   private ValueLimits() {}
 }

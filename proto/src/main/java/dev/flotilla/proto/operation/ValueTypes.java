@@ -35,7 +35,7 @@ public final class ValueTypes {
    * text to answer retries, so changing it needs a new feature level (the cluster-wide format
    * version).
    */
-  public static String wrongType(ValueType type) {
+  public static String wrongTypeMessage(ValueType type) {
     return "the key holds a Redis " + name(type) + ", which only the Redis port can read";
   }
 }

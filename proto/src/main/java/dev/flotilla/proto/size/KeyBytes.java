@@ -17,9 +17,9 @@ import java.io.IOException;
  */
 public final class KeyBytes {
   // The field widths of a child entry in an inner page.
-  private static final int NUMBER_AND_ELEMENTS = 11;
-  private static final int LEAF_BYTES = 6;
-  private static final int STAMP = 8;
+  private static final int NUMBER_AND_COUNT_WIDTH = 11;
+  private static final int LEAF_SIZE_WIDTH = 6;
+  private static final int VERSION_STAMP_WIDTH = 8;
 
   private KeyBytes() {}
 
@@ -50,13 +50,13 @@ public final class KeyBytes {
 
   private static long ofRoot(ByteString root, int mainTrees) {
     try {
-      return root.size() + leavesBelow(root.newCodedInput(), mainTrees);
-    } catch (IOException unknownForm) {
+      return root.size() + readLeafBytes(root.newCodedInput(), mainTrees);
+    } catch (IOException unknownFormat) {
       return root.size();
     }
   }
 
-  private static long leavesBelow(CodedInputStream root, int mainTrees) throws IOException {
+  private static long readLeafBytes(CodedInputStream root, int mainTrees) throws IOException {
     root.skipRawBytes(1); // the format
     skipField(root); // the header
     skipField(root); // the hash seed
@@ -76,7 +76,7 @@ public final class KeyBytes {
       } else {
         int outer = root.pushLimit(root.readUInt32());
         while (!root.isAtEnd()) {
-          bytes += child(root);
+          bytes += readChildLeafBytes(root);
         }
         root.popLimit(outer);
       }
@@ -84,17 +84,17 @@ public final class KeyBytes {
     return bytes;
   }
 
-  private static long child(CodedInputStream page) throws IOException {
+  private static long readChildLeafBytes(CodedInputStream page) throws IOException {
     skipField(page); // the separator key
-    if (page.readUInt32() != NUMBER_AND_ELEMENTS + LEAF_BYTES + STAMP) {
+    if (page.readUInt32() != NUMBER_AND_COUNT_WIDTH + LEAF_SIZE_WIDTH + VERSION_STAMP_WIDTH) {
       throw new IOException("not a child");
     }
-    page.skipRawBytes(NUMBER_AND_ELEMENTS);
+    page.skipRawBytes(NUMBER_AND_COUNT_WIDTH);
     long bytes = 0;
-    for (int i = 0; i < LEAF_BYTES; i++) {
+    for (int i = 0; i < LEAF_SIZE_WIDTH; i++) {
       bytes = bytes << 8 | (page.readRawByte() & 0xff);
     }
-    page.skipRawBytes(STAMP);
+    page.skipRawBytes(VERSION_STAMP_WIDTH);
     return bytes;
   }
 

@@ -20,15 +20,15 @@ public final class BackgroundBudget {
   public static final int BUSY_PER_SECOND = 1_000;
 
   /** The maximum pause, which ensures that work continues even after a step has stalled. */
-  public static final long MAX_REST_NANOS = 2_000_000_000L;
+  public static final long MAX_PAUSE_NANOS = 2_000_000_000L;
 
   private final LongSupplier nanoTime;
   private int floorPercent = DEFAULT_PERCENT;
-  private long restUntilNanos;
+  private long pauseUntilNanos;
 
   public BackgroundBudget(LongSupplier nanoTime) {
     this.nanoTime = nanoTime;
-    this.restUntilNanos = nanoTime.getAsLong();
+    this.pauseUntilNanos = nanoTime.getAsLong();
   }
 
   /** Sets the minimum share of the time. A value of 100 disables throttling. */
@@ -41,18 +41,18 @@ public final class BackgroundBudget {
    * most 1.
    */
   public synchronized double share(double requestsPerSecond) {
-    double left = (BUSY_PER_SECOND - requestsPerSecond) / (BUSY_PER_SECOND - QUIET_PER_SECOND);
-    return Math.clamp(left, floorPercent / 100.0, 1);
+    double idleShare = (BUSY_PER_SECOND - requestsPerSecond) / (BUSY_PER_SECOND - QUIET_PER_SECOND);
+    return Math.clamp(idleShare, floorPercent / 100.0, 1);
   }
 
   /** Charges the cost of a step that has just finished. Idle time does not accumulate credit. */
   public synchronized void spend(long costNanos, double requestsPerSecond) {
-    double restNanos = restNanos() + costNanos * (1 / share(requestsPerSecond) - 1);
-    restUntilNanos = nanoTime.getAsLong() + Math.round(Math.min(restNanos, MAX_REST_NANOS));
+    double pauseNanos = pauseNanos() + costNanos * (1 / share(requestsPerSecond) - 1);
+    pauseUntilNanos = nanoTime.getAsLong() + Math.round(Math.min(pauseNanos, MAX_PAUSE_NANOS));
   }
 
   /** Returns how long the next step should wait. */
-  public synchronized long restNanos() {
-    return Math.max(0, restUntilNanos - nanoTime.getAsLong());
+  public synchronized long pauseNanos() {
+    return Math.max(0, pauseUntilNanos - nanoTime.getAsLong());
   }
 }

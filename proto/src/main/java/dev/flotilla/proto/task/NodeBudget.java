@@ -42,7 +42,7 @@ public final class NodeBudget {
   public long spend(long workNanos, long sentBytes) {
     double perSecond = requestsPerSecond();
     budget.spend(workNanos + Math.round(sentBytes * 1e9 / SENT_BYTES_PER_SECOND), perSecond);
-    return budget.share(perSecond) < 1 ? budget.restNanos() : 0;
+    return budget.share(perSecond) < 1 ? budget.pauseNanos() : 0;
   }
 
   private synchronized double requestsPerSecond() {

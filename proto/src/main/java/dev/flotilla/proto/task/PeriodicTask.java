@@ -41,10 +41,10 @@ public final class PeriodicTask implements AutoCloseable {
     try {
       work.run();
     } catch (Throwable e) {
-      caught(e);
+      onThrown(e);
       return false;
     }
-    succeeded();
+    onSuccess();
     return true;
   }
 
@@ -54,51 +54,52 @@ public final class PeriodicTask implements AutoCloseable {
     try {
       result = work.get();
     } catch (Throwable e) {
-      caught(e);
+      onThrown(e);
       return CompletableFuture.failedFuture(e);
     }
     var unused =
         result.whenComplete((value, failure) -> {
           if (failure == null) {
-            succeeded();
+            onSuccess();
           } else {
-            failed(failure, false);
+            onFailure(failure, false);
           }
         });
     return result;
   }
 
-  private void caught(Throwable failure) {
+  private void onThrown(Throwable failure) {
     tasks.rethrowIfStrict(failure);
-    failed(failure, true);
+    onFailure(failure, true);
   }
 
-  private void succeeded() {
+  private void onSuccess() {
     if (failed) {
       failed = false;
-      tasks.recovered(this);
+      tasks.onRecovery(this);
     }
   }
 
-  private void failed(Throwable failure, boolean wasThrown) {
+  private void onFailure(Throwable failure, boolean wasThrown) {
     if (!closed) {
       failed = true;
-      tasks.failed(this, failure, wasThrown);
+      tasks.onFailure(this, failure, wasThrown);
     }
   }
 
   /** Repeats the work with a fixed delay, until the executor is shut down. */
-  public void repeat(ScheduledExecutorService executor, Duration first, Duration pause, Work work) {
+  public void repeat(
+      ScheduledExecutorService executor, Duration initialDelay, Duration pause, Work work) {
     var unused =
         executor.scheduleWithFixedDelay(
-            () -> run(work), first.toNanos(), pause.toNanos(), TimeUnit.NANOSECONDS);
+            () -> run(work), initialDelay.toNanos(), pause.toNanos(), TimeUnit.NANOSECONDS);
   }
 
   /** Runs the work after each pause on a dedicated thread, which {@link #close} interrupts. */
   public void repeat(Duration pause, Work work) {
-    Thread own = Thread.ofVirtual().name(name).unstarted(() -> loop(pause, work));
-    thread = own;
-    own.start();
+    Thread worker = Thread.ofVirtual().name(name).unstarted(() -> loop(pause, work));
+    thread = worker;
+    worker.start();
   }
 
   private void loop(Duration pause, Work work) {
@@ -120,9 +121,9 @@ public final class PeriodicTask implements AutoCloseable {
   public void close() {
     closed = true;
     tasks.forget(this);
-    Thread own = thread;
-    if (own != null) {
-      own.interrupt();
+    Thread worker = thread;
+    if (worker != null) {
+      worker.interrupt();
     }
   }
 }

@@ -8,8 +8,8 @@ public final class RequestRate {
   private static final long SAMPLE_NANOS = 100_000_000L;
 
   private final LongSupplier nanoTime;
-  private long sinceNanos;
-  private long countThen = Long.MAX_VALUE;
+  private long lastNanos;
+  private long lastCount = Long.MAX_VALUE;
   private OptionalDouble perSecond = OptionalDouble.empty();
 
   public RequestRate(LongSupplier nanoTime) {
@@ -22,14 +22,14 @@ public final class RequestRate {
    */
   public void observe(long count) {
     long now = nanoTime.getAsLong();
-    if (count >= countThen) {
-      if (now - sinceNanos < SAMPLE_NANOS) {
+    if (count >= lastCount) {
+      if (now - lastNanos < SAMPLE_NANOS) {
         return;
       }
-      perSecond = OptionalDouble.of((count - countThen) * 1e9 / (now - sinceNanos));
+      perSecond = OptionalDouble.of((count - lastCount) * 1e9 / (now - lastNanos));
     }
-    sinceNanos = now;
-    countThen = count;
+    lastNanos = now;
+    lastCount = count;
   }
 
   /** Returns the rate, or empty until two readings are at least 100 ms apart. */

@@ -34,14 +34,14 @@ public final class Tasks {
 
   private static final Logger LOG = LoggerFactory.getLogger(Tasks.class);
 
-  private static final String FAILED = "event=task-failed task={} why=\"{}\"";
+  private static final String FAILURE_LOG_FORMAT = "event=task-failed task={} why=\"{}\"";
   private static final long LOG_EVERY_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   /**
    * How long a task must keep failing to be reported. Shorter failures are normal, for example
    * during an election or while files are being replaced.
    */
-  public static final long KEEPS_FAILING_NANOS = TimeUnit.SECONDS.toNanos(5);
+  public static final long PERSISTENT_FAILURE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   /**
    * How long a failure is remembered. This exceeds every task's period, so a task that has not run
@@ -52,9 +52,9 @@ public final class Tasks {
   private static final int MAX_REPORTED = 16;
   private static final int MAX_TEXT_CHARS = 300;
 
-  private record Streak(long firstNanos, long lastNanos, String problem, boolean logged) {
-    boolean isLong() {
-      return lastNanos - firstNanos >= KEEPS_FAILING_NANOS;
+  private record FailureStreak(long firstNanos, long lastNanos, String problem, boolean logged) {
+    boolean isPersistent() {
+      return lastNanos - firstNanos >= PERSISTENT_FAILURE_NANOS;
     }
   }
 
@@ -64,7 +64,7 @@ public final class Tasks {
   // Guarded by this.
   private final SortedMap<String, Long> failures = new TreeMap<>();
   private final Map<String, Long> loggedNanos = new TreeMap<>();
-  private final Map<PeriodicTask, Streak> streaks = new LinkedHashMap<>();
+  private final Map<PeriodicTask, FailureStreak> streaks = new LinkedHashMap<>();
 
   public Tasks(LongSupplier nanoTime) {
     this(nanoTime, false);
@@ -95,7 +95,7 @@ public final class Tasks {
     forgetOld();
     SortedMap<String, FailingTask> byName = new TreeMap<>();
     streaks.forEach((task, streak) -> {
-      if (streak.isLong()) {
+      if (streak.isPersistent()) {
         byName.put(task.name(), message(task.name(), streak.problem));
       }
     });
@@ -106,7 +106,7 @@ public final class Tasks {
    * Truncates and sanitizes the failures that another process has reported, for display in the
    * status output.
    */
-  public static List<FailingTask> limited(List<FailingTask> reported) {
+  public static List<FailingTask> sanitize(List<FailingTask> reported) {
     return reported.stream()
         .limit(MAX_REPORTED)
         .map(task -> message(task.getName(), task.getProblem()))
@@ -137,8 +137,8 @@ public final class Tasks {
    * @param wasThrown true if the task threw, and false if an asynchronous call failed. Calls fail
    *     during every election, so that is logged as a warning only if it persists
    */
-  void failed(PeriodicTask task, Throwable failure, boolean wasThrown) {
-    Throwable cause = unwrapped(failure);
+  void onFailure(PeriodicTask task, Throwable failure, boolean wasThrown) {
+    Throwable cause = unwrap(failure);
     // The subclasses of IOException often have only a path as their message.
     String problem =
         cause.getClass() == IOException.class
@@ -147,17 +147,21 @@ public final class Tasks {
     // Log outside the lock, so that a slow disk does not block status requests.
     Level level = count(task, problem, wasThrown).orElse(null);
     if (level == Level.WARN) {
-      LOG.warn(FAILED, task.name(), oneLine(problem), cause instanceof IOException ? null : cause);
+      LOG.warn(
+          FAILURE_LOG_FORMAT,
+          task.name(),
+          oneLine(problem),
+          cause instanceof IOException ? null : cause);
     } else if (level == Level.INFO) {
-      LOG.info(FAILED, task.name(), oneLine(problem));
+      LOG.info(FAILURE_LOG_FORMAT, task.name(), oneLine(problem));
     }
   }
 
-  private static Throwable unwrapped(Throwable failure) {
+  private static Throwable unwrap(Throwable failure) {
     boolean wraps =
         failure instanceof CompletionException || failure instanceof UncheckedIOException;
     Throwable cause = failure.getCause();
-    return wraps && cause != null ? unwrapped(cause) : failure;
+    return wraps && cause != null ? unwrap(cause) : failure;
   }
 
   /**
@@ -171,15 +175,15 @@ public final class Tasks {
     forgetOld();
     long now = nanoTime.getAsLong();
     failures.merge(task.name(), 1L, Long::sum);
-    Streak old = streaks.getOrDefault(task, new Streak(now, now, problem, false));
+    FailureStreak old = streaks.getOrDefault(task, new FailureStreak(now, now, problem, false));
     Level level =
-        wasThrown || now - old.firstNanos >= KEEPS_FAILING_NANOS ? Level.WARN : Level.INFO;
+        wasThrown || now - old.firstNanos >= PERSISTENT_FAILURE_NANOS ? Level.WARN : Level.INFO;
     String kind = task.name() + " " + level;
     boolean logs = now - loggedNanos.getOrDefault(kind, now - LOG_EVERY_NANOS) >= LOG_EVERY_NANOS;
     if (logs) {
       loggedNanos.put(kind, now);
     }
-    streaks.put(task, new Streak(old.firstNanos, now, problem, old.logged || logs));
+    streaks.put(task, new FailureStreak(old.firstNanos, now, problem, old.logged || logs));
     return logs ? Optional.of(level) : Optional.empty();
   }
 
@@ -188,7 +192,7 @@ public final class Tasks {
     streaks.values().removeIf(streak -> now - streak.lastNanos > FORGET_NANOS);
   }
 
-  void recovered(PeriodicTask task) {
+  void onRecovery(PeriodicTask task) {
     if (forget(task)) {
       LOG.info("event=task-recovered task={}", task.name());
     }
@@ -196,7 +200,7 @@ public final class Tasks {
 
   /** Clears a task's failure state, and returns whether its failure had been logged. */
   synchronized boolean forget(PeriodicTask task) {
-    Streak streak = streaks.remove(task);
+    FailureStreak streak = streaks.remove(task);
     return streak != null && streak.logged;
   }
 }

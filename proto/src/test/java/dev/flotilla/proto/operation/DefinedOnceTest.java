@@ -27,7 +27,7 @@ final class DefinedOnceTest {
           "server/src/main",
           "client/src/main/java/dev/flotilla/client/routing",
           "client/src/main/java/dev/flotilla/client/coordinator",
-          "load-balancer/src/main/java/dev/flotilla/balancer/gate");
+          "load-balancer/src/main/java/dev/flotilla/balancer/admission");
 
   private static final String PROTOCOL = "exchange.proto";
 

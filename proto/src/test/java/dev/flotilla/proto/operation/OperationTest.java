@@ -27,8 +27,10 @@ import org.junit.jupiter.api.Test;
 final class OperationTest {
   private static final ByteString KEY = ByteString.copyFromUtf8("key");
   private static final Condition PRESENT = Condition.newBuilder().setPresent(true).build();
-  private static final KeyUse WRITE = new KeyUse(KeyInterval.ofKey(KEY), false, true);
-  private static final KeyUse READ_AND_WRITE = new KeyUse(KeyInterval.ofKey(KEY), true, true);
+  private static final KeyRangeAccess WRITE =
+      new KeyRangeAccess(KeyInterval.ofKey(KEY), false, true);
+  private static final KeyRangeAccess READ_AND_WRITE =
+      new KeyRangeAccess(KeyInterval.ofKey(KEY), true, true);
 
   private final Put.Builder put =
       Put.newBuilder().setKey(KEY).setValue(ByteString.copyFromUtf8("value"));
@@ -93,7 +95,7 @@ final class OperationTest {
     Part.Builder part = Part.newBuilder().addOps(check).addOps(command().setPut(put));
 
     assertThat(uses(command().setCommit(Commit.newBuilder().setPart(part))))
-        .containsExactly(new KeyUse(KeyInterval.ofKey(KEY), true, false), WRITE);
+        .containsExactly(new KeyRangeAccess(KeyInterval.ofKey(KEY), true, false), WRITE);
     assertThat(fitsBatch(check)).isFalse();
   }
 
@@ -153,16 +155,16 @@ final class OperationTest {
     return Command.newBuilder();
   }
 
-  private static List<KeyUse> uses(Command.Builder command) {
-    return CommandOperation.of(command.build()).uses(command.build());
+  private static List<KeyRangeAccess> uses(Command.Builder command) {
+    return CommandOperation.of(command.build()).keyAccesses(command.build());
   }
 
   private static boolean fitsBatch(Command.Builder command) {
-    return CommandOperation.of(command.build()).fitsBatch(command.build());
+    return CommandOperation.of(command.build()).isAllowedInBatch(command.build());
   }
 
   private static KeyInterval keysRead(Query query) {
-    List<KeyUse> uses = QueryOperation.of(query).uses(query);
+    List<KeyRangeAccess> uses = QueryOperation.of(query).keyAccesses(query);
     assertThat(uses).singleElement().matches(use -> use.reads() && !use.writes());
     return uses.getFirst().keys();
   }

@@ -28,13 +28,13 @@ class BackgroundBudgetTest {
     budget.spend(2 * MILLI, BUSY);
     budget.spend(MILLI, BUSY);
     now += 7 * MILLI;
-    assertThat(budget.restNanos()).isEqualTo(20 * MILLI);
+    assertThat(budget.pauseNanos()).isEqualTo(20 * MILLI);
   }
 
   @Test
   void aStepThatHasStalledDoesNotStopTheWork() {
     budget.spend(60_000 * MILLI, BUSY);
-    assertThat(budget.restNanos()).isEqualTo(2_000 * MILLI);
+    assertThat(budget.pauseNanos()).isEqualTo(2_000 * MILLI);
   }
 
   @Test

@@ -58,8 +58,8 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
   private final NodeMetrics metrics;
   private final SortedMap<Integer, StateMachineHandle> handles;
   private final ReplyOutbox replies = new ReplyOutbox();
-  private final ArrayDeque<ApplierWork> taken = new ArrayDeque<>();
-  private final ArrayList<StateMachineHandle> touched = new ArrayList<>();
+  private final ArrayDeque<ApplierWork> currentBatch = new ArrayDeque<>();
+  private final ArrayList<StateMachineHandle> dirtyHandles = new ArrayList<>();
   private final ArrayDeque<ApplierWork> queue = new ArrayDeque<>();
   private volatile Runnable wakeUp = () -> {};
 
@@ -73,7 +73,7 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
     this.metrics = metrics;
     this.handles = handles;
     // The first pass reports each state machine's position and next scheduled command.
-    handles.values().forEach(this::touch);
+    handles.values().forEach(this::markDirty);
   }
 
   @Override
@@ -97,7 +97,7 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
   @Override
   public long pass() {
     long startedNanos = clock.nanoTime();
-    long waitNanos = work();
+    long waitNanos = processQueue();
     replies.flush();
     metrics.applierBusyNanos.addAndGet(clock.nanoTime() - startedNanos);
     return waitNanos;
@@ -108,44 +108,44 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
   }
 
   /** Does the same as {@link #pass}, but leaves flushing the {@link #replies} to the caller. */
-  long work() {
+  long processQueue() {
     retryBlocked(clock.nanoTime());
     boolean more;
     synchronized (queue) {
-      while (!queue.isEmpty() && taken.size() < MAX_TASKS_PER_PASS) {
-        taken.add(queue.remove());
+      while (!queue.isEmpty() && currentBatch.size() < MAX_TASKS_PER_PASS) {
+        currentBatch.add(queue.remove());
       }
       more = !queue.isEmpty();
     }
-    while (!taken.isEmpty()) {
-      perform(taken.remove());
+    while (!currentBatch.isEmpty()) {
+      perform(currentBatch.remove());
     }
-    for (StateMachineHandle handle : touched) {
+    for (StateMachineHandle handle : dirtyHandles) {
       publish(handle);
-      handle.touched = false;
+      handle.dirty = false;
     }
-    touched.clear();
+    dirtyHandles.clear();
     long waitNanos = Math.min(expireWaiting(), untilRetryNanos());
     return more ? 0 : waitNanos;
   }
 
   private void perform(ApplierWork work) {
     switch (work) {
-      case ApplierWork.Apply apply -> inOrder(handle(apply.group()), apply);
+      case ApplierWork.Apply apply -> runInOrder(handle(apply.group()), apply);
       case ApplierWork.Query query -> query(handle(query.group()), query);
-      case ApplierWork.Install install -> inOrder(handle(install.group()), install);
+      case ApplierWork.Install install -> runInOrder(handle(install.group()), install);
       case ApplierWork.Checkpoint checkpoint -> checkpoint(handle(checkpoint.group()), checkpoint);
-      case ApplierWork.Flush flush -> flush(handle(flush.group()), flush.whole());
-      case ApplierWork.Status status -> status(status.status(), status.answer());
+      case ApplierWork.Flush flush -> flush(handle(flush.group()), flush.blocking());
+      case ApplierWork.Status status -> status(status.status(), status.future());
       case ApplierWork.Visit<?> visit -> visit.run(handle(visit.group()));
       case ApplierWork.Open open -> {
         handles.put(open.handle().group, open.handle());
-        touch(open.handle());
+        markDirty(open.handle());
       }
       case ApplierWork.Close close -> {
         StateMachineHandle handle = handle(close.group());
         handles.remove(handle.group);
-        touched.remove(handle);
+        dirtyHandles.remove(handle);
         close(handle, "this node has closed its replica");
         close.then().run();
       }
@@ -162,15 +162,16 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
   }
 
   /** Changes the state now, or queues the work if a full disk blocks the group's earlier work. */
-  private void inOrder(StateMachineHandle handle, ApplierWork work) {
+  private void runInOrder(StateMachineHandle handle, ApplierWork work) {
     if (handle.blocked.isEmpty()) {
-      change(handle, work, taken);
+      changeState(handle, work, currentBatch);
     } else {
       handle.blocked.add(work);
     }
   }
 
-  private void change(StateMachineHandle handle, ApplierWork work, Deque<ApplierWork> following) {
+  private void changeState(
+      StateMachineHandle handle, ApplierWork work, Deque<ApplierWork> following) {
     if (work instanceof ApplierWork.Apply apply) {
       apply(handle, apply, following);
     } else if (work instanceof ApplierWork.Install install) {
@@ -184,7 +185,7 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
         continue;
       }
       do {
-        change(handle, handle.blocked.takeFirst(), handle.blocked.rest());
+        changeState(handle, handle.blocked.takeFirst(), handle.blocked.remaining());
       } while (handle.blocked.untilRetryNanos(nowNanos) == 0);
       if (handle.blocked.isEmpty() && handle.failure == null) {
         handle.waitsForSpace = false;
@@ -217,7 +218,7 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
           String.valueOf(cause.getCause()));
       listener.onEvent(new ApplyEvent.DiskSpaceChanged(handle.group, false));
     }
-    handle.blocked.refused(work, clock.nanoTime());
+    handle.blocked.retryLater(work, clock.nanoTime());
   }
 
   /** Applies the entries and those queued directly behind them, up to {@link #PAGE_BYTES}. */
@@ -238,19 +239,19 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
       proposals.addAll(next.proposals());
       bytes += next.bytes();
     }
-    touch(handle);
+    markDirty(handle);
     if (handle.failure != null) {
       refuseProposals(proposals);
       return;
     }
     try {
       long startedNanos = clock.nanoTime();
-      List<List<byte[]>> results = handle.machine.apply(EntryPages.committed(entries));
+      List<List<byte[]>> results = handle.machine.apply(EntryPages.toCommittedEntries(entries));
       handle.metrics.apply.record(clock.nanoTime() - startedNanos);
       EntryPages.checkApplied(handle, entries, results);
       long commands = 0;
-      for (List<byte[]> ofEntry : results) {
-        commands += ofEntry.size();
+      for (List<byte[]> entryResults : results) {
+        commands += entryResults.size();
       }
       handle.metrics.commandsApplied.addAndGet(commands);
       handle.unpublishedBytes += bytes;
@@ -321,7 +322,7 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
           replyTimeout(call);
           continue;
         }
-        byte[] result = call.ask(handle.machine, query.groupMillis());
+        byte[] result = call.runQuery(handle.machine, query.groupMillis());
         if (query.leaseEndNanos() != Long.MAX_VALUE && clock.nanoTime() >= query.leaseEndNanos()) {
           // The lease ended during the read, so another leader may have committed newer writes
           // (hazard H5).
@@ -362,9 +363,9 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
     for (StateMachineHandle handle : handles.values()) {
       nextNanos = Math.min(nextNanos, handle.blocked.expire(nowNanos, replies));
       for (Iterator<ApplierWork.Query> all = handle.waiting.iterator(); all.hasNext(); ) {
-        long waitsUntil = ClientCall.expire(all.next().calls(), nowNanos, this::replyTimeout);
-        nextNanos = Math.min(nextNanos, waitsUntil);
-        if (waitsUntil == Long.MAX_VALUE) {
+        long deadline = ClientCall.expire(all.next().calls(), nowNanos, this::replyTimeout);
+        nextNanos = Math.min(nextNanos, deadline);
+        if (deadline == Long.MAX_VALUE) {
           all.remove();
         }
       }
@@ -377,7 +378,7 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
   }
 
   private void install(StateMachineHandle handle, ApplierWork.Install install) {
-    touch(handle);
+    markDirty(handle);
     if (handle.failure != null) {
       return;
     }
@@ -424,14 +425,14 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
     listener.onEvent(new ApplyEvent.CheckpointTaken(handle.group, checkpoint.staging(), position));
   }
 
-  private void flush(StateMachineHandle handle, boolean whole) {
+  private void flush(StateMachineHandle handle, boolean blocking) {
     if (handle.failure != null) {
       return;
     }
     AppliedPosition position;
     try {
       long startedNanos = clock.nanoTime();
-      position = whole ? handle.machine.flush() : handle.machine.flushAsync();
+      position = blocking ? handle.machine.flush() : handle.machine.flushAsync();
       handle.metrics.flush.record(clock.nanoTime() - startedNanos);
     } catch (Throwable e) {
       if (DiskFullException.isCauseOf(e)) {
@@ -466,10 +467,10 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
     answer.complete(status.build());
   }
 
-  private void touch(StateMachineHandle handle) {
-    if (!handle.touched) {
-      handle.touched = true;
-      touched.add(handle);
+  private void markDirty(StateMachineHandle handle) {
+    if (!handle.dirty) {
+      handle.dirty = true;
+      dirtyHandles.add(handle);
     }
   }
 
@@ -497,7 +498,7 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
     handle.published = applied;
     handle.publishedWake = wake;
     handle.unpublishedBytes = 0;
-    if (handle.loopWaits || (wake.isPresent() && !sameWake)) {
+    if (handle.wakeOnProgress || (wake.isPresent() && !sameWake)) {
       listener.onEvent(event);
     } else {
       // The event is not urgent, and waking the parked event loop is expensive.
@@ -548,11 +549,11 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
   @Override
   public void close() {
     synchronized (queue) {
-      taken.addAll(queue);
+      currentBatch.addAll(queue);
       queue.clear();
     }
-    taken.forEach(work -> abandon(work, STOPPED));
-    taken.clear();
+    currentBatch.forEach(work -> abandon(work, STOPPED));
+    currentBatch.clear();
     handles.values().forEach(handle -> close(handle, STOPPED));
     replies.flush();
   }
@@ -576,9 +577,9 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
           apply.proposals().forEach(proposal -> proposal.calls().forEach(abandon));
       case ApplierWork.Query query -> query.calls().forEach(abandon);
       case ApplierWork.Status status ->
-          status.answer().completeExceptionally(new IllegalStateException(reason));
+          status.future().completeExceptionally(new IllegalStateException(reason));
       case ApplierWork.Visit<?> visit ->
-          visit.answer().completeExceptionally(new IllegalStateException(reason));
+          visit.future().completeExceptionally(new IllegalStateException(reason));
       case ApplierWork.Open open -> close(open.handle(), reason);
       default -> {} // no request is waiting for this work
     }

@@ -17,7 +17,7 @@ import java.util.function.Function;
 public sealed interface ApplierWork {
 
   /** A task for the open state machine of one group. */
-  sealed interface OfGroup extends ApplierWork {
+  sealed interface GroupWork extends ApplierWork {
     int group();
   }
 
@@ -28,7 +28,7 @@ public sealed interface ApplierWork {
    */
   record Apply(
       int group, List<Entry> entries, List<PendingProposals.Proposal> proposals, long bytes)
-      implements OfGroup {}
+      implements GroupWork {}
 
   /**
    * Answers queries from a state that has applied {@code minIndex}.
@@ -46,31 +46,31 @@ public sealed interface ApplierWork {
       long term,
       long leaseEndNanos,
       long groupMillis)
-      implements OfGroup {}
+      implements GroupWork {}
 
   /**
    * Replaces the state with the snapshot in {@code directory}, whose log position is {@code base}.
    */
-  record Install(int group, SnapshotMeta base, String directory) implements OfGroup {}
+  record Install(int group, SnapshotMeta base, String directory) implements GroupWork {}
 
   /** Writes a checkpoint of the state into the directory {@code staging}. */
-  record Checkpoint(int group, String staging) implements OfGroup {}
+  record Checkpoint(int group, String staging) implements GroupWork {}
 
   /**
    * Makes the state durable.
    *
-   * @param whole whether to wait until the entire state is durable, instead of only starting a
+   * @param blocking whether to wait until the entire state is durable, instead of only starting a
    *     flush
    */
-  record Flush(int group, boolean whole) implements OfGroup {}
+  record Flush(int group, boolean blocking) implements GroupWork {}
 
   /** Adds each replica's state hash and the corresponding applied index to a status message. */
-  record Status(NodeStatus.Builder status, CompletableFuture<NodeStatus> answer)
+  record Status(NodeStatus.Builder status, CompletableFuture<NodeStatus> future)
       implements ApplierWork {}
 
   /** Runs a read-only function on the state machine, between two batches of entries. */
-  record Visit<T>(int group, Function<StateMachine, T> visitor, CompletableFuture<T> answer)
-      implements OfGroup {
+  record Visit<T>(int group, Function<StateMachine, T> visitor, CompletableFuture<T> future)
+      implements GroupWork {
 
     /**
      * Runs the function. An exception fails only this task's future, because the next apply detects
@@ -84,10 +84,10 @@ public sealed interface ApplierWork {
         }
         result = visitor.apply(handle.machine);
       } catch (RuntimeException e) {
-        answer.completeExceptionally(e);
+        future.completeExceptionally(e);
         return;
       }
-      answer.complete(result);
+      future.complete(result);
     }
   }
 
@@ -99,7 +99,7 @@ public sealed interface ApplierWork {
    *
    * @param then runs on the applier's thread, after the group's last event
    */
-  record Close(int group, Runnable then) implements OfGroup {}
+  record Close(int group, Runnable then) implements GroupWork {}
 
   /**
    * Flushes every state machine before the node stops.

@@ -47,7 +47,7 @@ public sealed interface ApplyEvent {
    * Requests a checkpoint in the directory {@code staging}, because no stored snapshot is new
    * enough for the peer.
    */
-  record CheckpointWanted(int group, int peer, String staging) implements OfReplica {}
+  record CheckpointNeeded(int group, int peer, String staging) implements OfReplica {}
 
   record CheckpointTaken(int group, String staging, AppliedPosition position)
       implements OfReplica {}
@@ -75,7 +75,7 @@ public sealed interface ApplyEvent {
    *
    * @param damagedGroup the group whose state is damaged, or 0 if there is none
    */
-  record StorageFailed(String doing, int damagedGroup, Throwable cause) implements ApplyEvent {}
+  record StorageFailed(String operation, int damagedGroup, Throwable cause) implements ApplyEvent {}
 
   /** Every state machine is flushed, after {@link ApplierWork.Drain}. */
   record Drained() implements ApplyEvent {}

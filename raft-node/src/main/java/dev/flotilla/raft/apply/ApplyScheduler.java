@@ -34,12 +34,12 @@ final class ApplyScheduler {
    * How long the watchdog keeps polling after it was last needed, which is cheaper than waking it
    * again.
    */
-  static final long WATCH_NANOS = 20 * MAX_WAIT_NANOS;
+  static final long WATCHDOG_LINGER_NANOS = 20 * MAX_WAIT_NANOS;
 
   private static final long NEVER = Long.MAX_VALUE;
 
   private static final class Task {
-    final LongSupplier turn;
+    final LongSupplier body;
     final ReplyOutbox replies;
 
     /** Whether the task is ready or running. */
@@ -51,8 +51,8 @@ final class ApplyScheduler {
     long readyNanos;
     long dueNanos;
 
-    Task(LongSupplier turn, ReplyOutbox replies) {
-      this.turn = turn;
+    Task(LongSupplier body, ReplyOutbox replies) {
+      this.body = body;
       this.replies = replies;
     }
   }
@@ -60,8 +60,8 @@ final class ApplyScheduler {
   private enum State {
     IDLE,
     /** The worker is about to take a task or become idle, and will not block before that. */
-    BETWEEN_TURNS,
-    IN_TURN
+    BETWEEN_TASKS,
+    RUNNING
   }
 
   private final Clock clock;
@@ -71,14 +71,14 @@ final class ApplyScheduler {
   private final ArrayDeque<Task> ready = new ArrayDeque<>();
 
   /** The tasks that have requested a later run. None is due before {@link #firstDueNanos}. */
-  private final Set<Task> timed = new LinkedHashSet<>();
+  private final Set<Task> delayed = new LinkedHashSet<>();
 
   private long firstDueNanos = NEVER;
   private final ReplyOutbox unflushed = new ReplyOutbox();
   private long unflushedSinceNanos;
-  private @Nullable Worker watcher;
-  private long watchUntilNanos;
-  private int turns;
+  private @Nullable Worker watchdog;
+  private long watchdogUntilNanos;
+  private int runningTasks;
   private long busySinceNanos;
 
   /**
@@ -102,12 +102,12 @@ final class ApplyScheduler {
   /**
    * Registers a task.
    *
-   * @param turn does the task's work, and returns the nanoseconds until its next run is due
+   * @param body does the task's work, and returns the nanoseconds until its next run is due
    * @param replies collects the task's client replies, which the scheduler flushes
    * @return a callback that signals that the task has work
    */
-  Runnable register(LongSupplier turn, ReplyOutbox replies) {
-    Task task = new Task(turn, replies);
+  Runnable register(LongSupplier body, ReplyOutbox replies) {
+    Task task = new Task(body, replies);
     return () -> wake(signal(task));
   }
 
@@ -129,7 +129,7 @@ final class ApplyScheduler {
     }
     long nowNanos = clock.nanoTime();
     enqueue(task, nowNanos);
-    return recruit(nowNanos);
+    return selectWorkerToWake(nowNanos);
   }
 
   private void enqueue(Task task, long nowNanos) {
@@ -142,20 +142,20 @@ final class ApplyScheduler {
    * Returns an idle worker that must be woken to run a task or to become the watchdog, or null if
    * none is needed or available.
    */
-  private @Nullable Worker recruit(long nowNanos) {
-    if (ready.isEmpty() && unflushed.isEmpty() && timed.isEmpty()) {
+  private @Nullable Worker selectWorkerToWake(long nowNanos) {
+    if (ready.isEmpty() && unflushed.isEmpty() && delayed.isEmpty()) {
       return null;
     }
     Worker idle = null;
     int free = 0;
     int running = 0;
     for (Worker worker : workers) {
-      if (worker.state == State.BETWEEN_TURNS) {
+      if (worker.state == State.BETWEEN_TASKS) {
         free++;
-      } else if (worker.state == State.IN_TURN) {
+      } else if (worker.state == State.RUNNING) {
         // A worker in a long run is probably blocked on the disk, so another takes its place.
-        running += nowNanos - worker.turnNanos < MAX_WAIT_NANOS ? 1 : 0;
-      } else if (idle == null || idle == watcher) {
+        running += nowNanos - worker.runStartNanos < MAX_WAIT_NANOS ? 1 : 0;
+      } else if (idle == null || idle == watchdog) {
         idle = worker;
       }
     }
@@ -169,18 +169,18 @@ final class ApplyScheduler {
     if (free > 0) {
       return null; // the free worker repeats this check when it starts a task
     }
-    watchUntilNanos = nowNanos + WATCH_NANOS;
-    if (watcher != null) {
+    watchdogUntilNanos = nowNanos + WATCHDOG_LINGER_NANOS;
+    if (watchdog != null) {
       return null;
     }
-    watcher = idle;
+    watchdog = idle;
     return idle;
   }
 
   private void start(Worker worker) {
-    worker.state = State.BETWEEN_TURNS;
-    if (watcher == worker) {
-      watcher = null;
+    worker.state = State.BETWEEN_TASKS;
+    if (watchdog == worker) {
+      watchdog = null;
     }
   }
 
@@ -191,7 +191,7 @@ final class ApplyScheduler {
     }
     int before = ready.size();
     firstDueNanos = NEVER;
-    for (Iterator<Task> all = timed.iterator(); all.hasNext(); ) {
+    for (Iterator<Task> all = delayed.iterator(); all.hasNext(); ) {
       Task task = all.next();
       if (task.dueNanos > nowNanos) {
         firstDueNanos = Math.min(firstDueNanos, task.dueNanos);
@@ -213,30 +213,30 @@ final class ApplyScheduler {
 
   /** Returns how long an idle worker may sleep. */
   private long idleNanos(Worker worker, long nowNanos) {
-    long untilDue = timed.isEmpty() ? NEVER : Math.max(0, firstDueNanos - nowNanos);
-    if (worker != watcher) {
+    long untilDue = delayed.isEmpty() ? NEVER : Math.max(0, firstDueNanos - nowNanos);
+    if (worker != watchdog) {
       return untilDue;
     }
-    if (nowNanos - watchUntilNanos >= 0 && ready.isEmpty() && unflushed.isEmpty()) {
-      watcher = null;
+    if (nowNanos - watchdogUntilNanos >= 0 && ready.isEmpty() && unflushed.isEmpty()) {
+      watchdog = null;
       return untilDue;
     }
     return Math.min(untilDue, MAX_WAIT_NANOS - waitedNanos(nowNanos));
   }
 
-  private void beginTurn(Worker worker, Task task, long nowNanos) {
+  private void beginRun(Worker worker, Task task, long nowNanos) {
     task.signalled = false;
-    worker.state = State.IN_TURN;
-    worker.turnNanos = nowNanos;
-    if (turns++ == 0) {
+    worker.state = State.RUNNING;
+    worker.runStartNanos = nowNanos;
+    if (runningTasks++ == 0) {
       busySinceNanos = nowNanos;
     }
   }
 
-  private synchronized void endTurn(Worker worker, Task task, long waitNanos) {
+  private synchronized void endRun(Worker worker, Task task, long waitNanos) {
     long nowNanos = clock.nanoTime();
-    worker.state = State.BETWEEN_TURNS;
-    turns--;
+    worker.state = State.BETWEEN_TASKS;
+    runningTasks--;
     busyNanos.addAndGet(nowNanos - busySinceNanos);
     busySinceNanos = nowNanos;
     if (unflushed.isEmpty()) {
@@ -252,9 +252,9 @@ final class ApplyScheduler {
     } else if (waitNanos != NEVER) {
       task.dueNanos = nowNanos + waitNanos;
       firstDueNanos = Math.min(firstDueNanos, task.dueNanos);
-      timed.add(task);
-    } else if (!timed.isEmpty()) {
-      timed.remove(task);
+      delayed.add(task);
+    } else if (!delayed.isEmpty()) {
+      delayed.remove(task);
     }
   }
 
@@ -266,7 +266,7 @@ final class ApplyScheduler {
     State state = State.IDLE;
 
     /** The time at which the worker's current run began. */
-    long turnNanos;
+    long runStartNanos;
 
     @Override
     public void onWork(Runnable action) {
@@ -277,7 +277,7 @@ final class ApplyScheduler {
     @Override
     public long pass() {
       Task task;
-      Worker recruited = null;
+      Worker toWake = null;
       long waitNanos = 0;
       synchronized (ApplyScheduler.this) {
         long nowNanos = clock.nanoTime();
@@ -295,14 +295,14 @@ final class ApplyScheduler {
           unflushed.moveTo(flushing);
           waitNanos = idleNanos(this, nowNanos);
         } else {
-          beginTurn(this, task, nowNanos);
-          recruited = recruit(nowNanos);
+          beginRun(this, task, nowNanos);
+          toWake = selectWorkerToWake(nowNanos);
         }
       }
-      wake(recruited);
+      wake(toWake);
       flushing.flush();
       if (task != null) {
-        endTurn(this, task, task.turn.getAsLong());
+        endRun(this, task, task.body.getAsLong());
         flushing.flush();
       }
       return waitNanos;

@@ -24,7 +24,7 @@ final class BlockedApplies {
     return queue.isEmpty();
   }
 
-  void refused(ApplierWork work, long nowNanos) {
+  void retryLater(ApplierWork work, long nowNanos) {
     queue.addFirst(work);
     retryNanos = nowNanos + RETRY_NANOS;
   }
@@ -47,7 +47,7 @@ final class BlockedApplies {
   /**
    * Returns the live queue of remaining work, so that several entries can be applied in one call.
    */
-  Deque<ApplierWork> rest() {
+  Deque<ApplierWork> remaining() {
     return queue;
   }
 

@@ -15,7 +15,7 @@ import java.util.List;
 public final class EntryPages {
   private EntryPages() {}
 
-  public static List<CommittedEntry> committed(List<Entry> entries) {
+  public static List<CommittedEntry> toCommittedEntries(List<Entry> entries) {
     List<CommittedEntry> committed = new ArrayList<>(entries.size());
     for (Entry entry : entries) {
       boolean command = entry.kind() == EntryKind.COMMAND;

@@ -46,8 +46,8 @@ final class ParallelAppliers implements ApplyExecutor {
     switch (work) {
       case ApplierWork.Open open -> open(open);
       case ApplierWork.Close close -> close(close);
-      case ApplierWork.OfGroup ofGroup -> applier(ofGroup.group()).submit(work);
-      case ApplierWork.Status status -> status(status.status(), status.answer());
+      case ApplierWork.GroupWork groupWork -> applier(groupWork.group()).submit(work);
+      case ApplierWork.Status status -> status(status.status(), status.future());
       case ApplierWork.Drain drain -> drain(drain.then());
     }
   }
@@ -62,7 +62,7 @@ final class ParallelAppliers implements ApplyExecutor {
 
   private void open(ApplierWork.Open open) {
     Applier applier = new Applier(clock, listener, metrics, new TreeMap<>());
-    applier.onWork(scheduler.register(applier::work, applier.replies()));
+    applier.onWork(scheduler.register(applier::processQueue, applier.replies()));
     if (appliers.putIfAbsent(open.handle().group, applier) != null) {
       throw new IllegalStateException("group " + open.handle().group + " is open already");
     }
@@ -106,10 +106,10 @@ final class ParallelAppliers implements ApplyExecutor {
   private void drain(Runnable then) {
     List<Applier> all = List.copyOf(appliers.values());
     // This call counts as one more, so that a node without groups also completes.
-    AtomicInteger left = new AtomicInteger(all.size() + 1);
+    AtomicInteger remaining = new AtomicInteger(all.size() + 1);
     Runnable flushed =
         () -> {
-          if (left.decrementAndGet() == 0) {
+          if (remaining.decrementAndGet() == 0) {
             then.run();
           }
         };

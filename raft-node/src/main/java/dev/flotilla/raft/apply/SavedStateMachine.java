@@ -74,7 +74,7 @@ public final class SavedStateMachine implements StateMachine {
 
   @Override
   public AppliedPosition checkpoint(String target) {
-    write(target, content());
+    write(target, serialize());
     return applied;
   }
 
@@ -114,7 +114,7 @@ public final class SavedStateMachine implements StateMachine {
     return content;
   }
 
-  private ByteBuffer content() {
+  private ByteBuffer serialize() {
     byte[] saved = state.save();
     ByteBuffer content = ByteBuffer.allocate(HEADER_BYTES + saved.length);
     content.position(CHECKSUM_BYTES);
@@ -142,7 +142,7 @@ public final class SavedStateMachine implements StateMachine {
 
   @Override
   public long stateHash() {
-    return Integer.toUnsignedLong(checksum(content()));
+    return Integer.toUnsignedLong(checksum(serialize()));
   }
 
   @Override

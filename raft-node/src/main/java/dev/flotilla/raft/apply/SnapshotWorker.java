@@ -33,12 +33,12 @@ public final class SnapshotWorker implements SnapshotExchange.Listener {
   private static final Logger log = LoggerFactory.getLogger(SnapshotWorker.class);
 
   private record Publication(
-      int group, StagedCheckpoint files, SnapshotMeta base, long stampMillis) {}
+      int group, StagedCheckpoint files, SnapshotMeta base, long timestampMillis) {}
 
   private final Disk disk;
   private final ApplyEvent.Listener listener;
   private final SnapshotExchange exchange;
-  private final ArrayDeque<Runnable> jobs = new ArrayDeque<>();
+  private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
 
   /**
    * The checkpoints that are being checksummed, at most one per group. Checksumming is interleaved
@@ -72,16 +72,16 @@ public final class SnapshotWorker implements SnapshotExchange.Listener {
   }
 
   /** Finds or creates a snapshot at {@code minIndex} or later, and sends it to a peer. */
-  public void find(int group, int peer, long term, long minIndex) {
-    add(() -> sendOrStage(group, peer, term, minIndex));
+  public void requestSnapshot(int group, int peer, long term, long minIndex) {
+    submit(() -> sendOrStage(group, peer, term, minIndex));
   }
 
-  public void publish(int group, String staging, SnapshotMeta base, long stampMillis) {
-    add(() -> {
+  public void publish(int group, String staging, SnapshotMeta base, long timestampMillis) {
+    submit(() -> {
       try {
-        advance(new Publication(group, new StagedCheckpoint(disk, staging), base, stampMillis));
+        advance(new Publication(group, new StagedCheckpoint(disk, staging), base, timestampMillis));
       } catch (IOException e) {
-        notStored(group, base, e);
+        onPublishFailed(group, base, e);
       }
     });
   }
@@ -101,34 +101,34 @@ public final class SnapshotWorker implements SnapshotExchange.Listener {
   }
 
   public void send(int group, int peer, long term, StoredSnapshot snapshot) {
-    add(() -> exchange.send(group, peer, term, snapshot));
+    submit(() -> exchange.send(group, peer, term, snapshot));
   }
 
   public void discard(String staging) {
-    add(() -> delete(staging));
+    submit(() -> delete(staging));
   }
 
   /**
    * Deletes the snapshots before {@code index}, up to which the log was compacted. Neither a peer
    * nor a restart could continue from them.
    */
-  public void compacted(int group, long index) {
+  public void onCompacted(int group, long index) {
     if (exchange.store(group).hasUnusedBefore(index)) {
-      add(() -> prune(group, () -> exchange.store(group).pruneAllBefore(index)));
+      submit(() -> prune(group, () -> exchange.store(group).pruneAllBefore(index)));
     }
   }
 
   /**
    * Deletes the snapshots before the one at {@code index}, which the state machine has installed.
    */
-  public void installed(int group, long index) {
-    add(() -> prune(group, () -> exchange.store(group).pruneBefore(index)));
+  public void onInstalled(int group, long index) {
+    submit(() -> prune(group, () -> exchange.store(group).pruneBefore(index)));
   }
 
   /** Runs a file operation on this worker's thread, after all earlier tasks. Thread-safe. */
-  public void add(Runnable job) {
-    synchronized (jobs) {
-      jobs.add(job);
+  public void submit(Runnable task) {
+    synchronized (tasks) {
+      tasks.add(task);
     }
     wakeUp.run();
   }
@@ -142,8 +142,8 @@ public final class SnapshotWorker implements SnapshotExchange.Listener {
       if (!publications.isEmpty()) {
         advance(publications.remove());
       }
-      for (Runnable job = poll(); job != null; job = poll()) {
-        job.run();
+      for (Runnable task = poll(); task != null; task = poll()) {
+        task.run();
       }
       long waitNanos = exchange.pass();
       return publications.isEmpty() ? waitNanos : 0;
@@ -156,8 +156,8 @@ public final class SnapshotWorker implements SnapshotExchange.Listener {
   }
 
   private @Nullable Runnable poll() {
-    synchronized (jobs) {
-      return jobs.poll();
+    synchronized (tasks) {
+      return tasks.poll();
     }
   }
 
@@ -169,13 +169,13 @@ public final class SnapshotWorker implements SnapshotExchange.Listener {
     }
     try {
       String staging = exchange.store(group).newStagingDirectory();
-      listener.onEvent(new ApplyEvent.CheckpointWanted(group, peer, staging));
+      listener.onEvent(new ApplyEvent.CheckpointNeeded(group, peer, staging));
     } catch (IOException e) {
       throwIfDiskFailed(e);
       log.warn("group {}: no folder for a checkpoint", group, e);
       // Report a failed transfer to this peer, which is not yet recorded as waiting for a
       // checkpoint, so that the leader tries again (hazard H43).
-      sent(group, peer, false, 0);
+      onSent(group, peer, false, 0);
     }
   }
 
@@ -188,16 +188,16 @@ public final class SnapshotWorker implements SnapshotExchange.Listener {
         return;
       }
       StoredSnapshot snapshot =
-          store.publish(publication.files(), publication.base(), publication.stampMillis());
+          store.publish(publication.files(), publication.base(), publication.timestampMillis());
       listener.onEvent(new ApplyEvent.SnapshotPublished(group, snapshot));
     } catch (IOException e) {
-      notStored(group, publication.base(), e);
+      onPublishFailed(group, publication.base(), e);
       return;
     }
     prune(group, () -> store.prune(1));
   }
 
-  private void notStored(int group, SnapshotMeta base, IOException failure) {
+  private void onPublishFailed(int group, SnapshotMeta base, IOException failure) {
     throwIfDiskFailed(failure);
     log.warn("group {}: snapshot at {} not stored", group, base.index(), failure);
     listener.onEvent(new ApplyEvent.SnapshotFailed(group, "not stored: " + failure.getMessage()));
@@ -236,7 +236,7 @@ public final class SnapshotWorker implements SnapshotExchange.Listener {
   }
 
   @Override
-  public void received(int group, int from, long term, SnapshotMeta base) {
+  public void onReceived(int group, int from, long term, SnapshotMeta base) {
     Optional<StoredSnapshot> latest = exchange.store(group).latest();
     if (latest.isEmpty() || latest.get().base().index() != base.index()) {
       // The store has a newer snapshot: this replica is ahead of what the sender assumed.
@@ -248,7 +248,7 @@ public final class SnapshotWorker implements SnapshotExchange.Listener {
   }
 
   @Override
-  public void sent(int group, int peer, boolean success, long index) {
+  public void onSent(int group, int peer, boolean success, long index) {
     listener.onEvent(new ApplyEvent.SnapshotSent(group, peer, success, index));
   }
 }

@@ -36,7 +36,7 @@ public final class StateMachineHandle {
   long unpublishedBytes;
 
   /** Whether the applier must check for progress to report after its current batch of work. */
-  boolean touched;
+  boolean dirty;
 
   /** The reason why this state machine is no longer called, or null if it has not failed. */
   @Nullable String failure;
@@ -45,7 +45,7 @@ public final class StateMachineHandle {
    * Whether the event loop must be woken when entries are applied. Set by the event loop, and
    * accessible from any thread.
    */
-  public volatile boolean loopWaits;
+  public volatile boolean wakeOnProgress;
 
   public StateMachineHandle(int group, String name, StateMachine machine, GroupMetrics metrics) {
     this.group = group;

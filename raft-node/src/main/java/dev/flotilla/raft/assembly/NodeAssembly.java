@@ -67,18 +67,18 @@ public final class NodeAssembly implements NodeProvider {
                   clusterId,
                   options.node(),
                   random.stream("identity"),
-                  NodeRecovery.DATA_FOLDERS)
+                  NodeRecovery.DATA_DIRECTORIES)
               .identity()
               .incarnation();
       Network network = new Network(1);
       resources.push(network);
       GrpcTransport transport = new GrpcTransport(options.node(), incarnation, clusterId, network);
-      Membership founders = Membership.ofVoters(options.addresses().keySet());
+      Membership initialMembers = Membership.ofVoters(options.addresses().keySet());
       threads =
           NodeThreads.start(
               options,
               new NodeEnvironment(new SystemClock(), disk, transport, random),
-              groups.stream().map(group -> spec(group, founders, bootstrap, disk)).toList(),
+              groups.stream().map(group -> spec(group, initialMembers, bootstrap, disk)).toList(),
               fatal);
       resources.push(
           NodeServer.start(
@@ -97,14 +97,14 @@ public final class NodeAssembly implements NodeProvider {
   }
 
   private static ReplicaSpec spec(
-      SimpleGroup group, Membership founders, boolean bootstrap, NioDisk disk) {
+      SimpleGroup group, Membership initialMembers, boolean bootstrap, NioDisk disk) {
     return new ReplicaSpec(
         group.id(),
         "g" + group.id(),
-        founders,
+        initialMembers,
         bootstrap,
         ReplicaSpec.DEFAULT_MAX_COMMAND_BYTES,
-        folder -> new SavedStateMachine(disk, folder, group.stateMachine().get()));
+        stateDirectory -> new SavedStateMachine(disk, stateDirectory, group.stateMachine().get()));
   }
 
   /**

@@ -7,10 +7,10 @@ import dev.flotilla.raft.RaftNode;
 import dev.flotilla.raft.ReplicaSpec;
 import dev.flotilla.raft.apply.ApplyExecutor;
 import dev.flotilla.raft.fsm.StateStorageException;
-import dev.flotilla.raft.node.AgentRunner;
 import dev.flotilla.raft.node.FileThread;
 import dev.flotilla.raft.node.NodeLoop;
 import dev.flotilla.raft.node.NodeRuntime;
+import dev.flotilla.raft.node.PollingThread;
 import dev.flotilla.raft.recovery.NodeRecovery;
 import dev.flotilla.raft.replica.StorageFailure;
 import java.io.IOException;
@@ -37,7 +37,7 @@ final class NodeThreads {
   private final NodeOptions options;
   private final NodeEnvironment env;
   private final FileThread files;
-  private final List<AgentRunner> threads = new ArrayList<>();
+  private final List<PollingThread> threads = new ArrayList<>();
 
   private NodeThreads(
       NodeOptions options,
@@ -50,14 +50,16 @@ final class NodeThreads {
     this.runtime = runtime;
     this.files = files;
     String name = options.name();
-    runtime.loop().onEvents(thread(name + "-loop", runtime.loop()::pass, fatal)::wake);
+    runtime.loop().onEvents(addThread(name + "-loop", runtime.loop()::pass, fatal)::wake);
     List<? extends ApplyExecutor.Worker> workers = runtime.applier().workers();
     for (int i = 0; i < workers.size(); i++) {
       ApplyExecutor.Worker worker = workers.get(i);
       String suffix = workers.size() == 1 ? "-applier" : "-applier-" + (i + 1);
-      worker.onWork(thread(name + suffix, worker::pass, fatal)::wake);
+      worker.onWork(addThread(name + suffix, worker::pass, fatal)::wake);
     }
-    runtime.snapshots().onWork(thread(name + "-snapshot", runtime.snapshots()::pass, fatal)::wake);
+    runtime
+        .snapshots()
+        .onWork(addThread(name + "-snapshot", runtime.snapshots()::pass, fatal)::wake);
   }
 
   /** Recovers and starts the node and its transport. */
@@ -65,23 +67,23 @@ final class NodeThreads {
       NodeOptions options, NodeEnvironment env, List<ReplicaSpec> replicas, FatalHandler fatal)
       throws IOException {
     AtomicBoolean reported = new AtomicBoolean();
-    FatalHandler once =
+    FatalHandler reportOnce =
         (exitCode, reason, cause) -> {
           if (reported.compareAndSet(false, true)) {
             fatal.fatal(exitCode, reason, cause);
           }
         };
     String filesName = options.name() + "-files";
-    FileThread files = new FileThread(filesName, e -> failed(once, filesName, e));
+    FileThread files = new FileThread(filesName, e -> onThreadFailure(reportOnce, filesName, e));
     NodeThreads node;
     try {
-      NodeRuntime runtime = NodeRecovery.recover(options, env, replicas, once, files);
-      node = new NodeThreads(options, env, runtime, files, once);
+      NodeRuntime runtime = NodeRecovery.recover(options, env, replicas, reportOnce, files);
+      node = new NodeThreads(options, env, runtime, files, reportOnce);
     } catch (IOException | RuntimeException e) {
       files.close();
       throw e;
     }
-    node.threads.forEach(AgentRunner::start);
+    node.threads.forEach(PollingThread::start);
     env.transport().start(node.runtime.receiver());
     return node;
   }
@@ -91,7 +93,7 @@ final class NodeThreads {
    * directory locked, because a thread may still use the files.
    */
   boolean stop() {
-    threads.forEach(AgentRunner::stop);
+    threads.forEach(PollingThread::stop);
     // Stop waiting at the first timeout, so that a hung disk does not cost one wait per thread.
     boolean ended = threads.stream().allMatch(thread -> thread.join(JOIN_MILLIS));
     env.transport().close();
@@ -106,12 +108,12 @@ final class NodeThreads {
     return true;
   }
 
-  private AgentRunner thread(String name, LongSupplier pass, FatalHandler fatal) {
-    threads.add(new AgentRunner(name, pass, e -> failed(fatal, name, e)));
+  private PollingThread addThread(String name, LongSupplier pass, FatalHandler fatal) {
+    threads.add(new PollingThread(name, pass, e -> onThreadFailure(fatal, name, e)));
     return threads.getLast();
   }
 
-  private static void failed(FatalHandler fatal, String thread, Throwable cause) {
+  private static void onThreadFailure(FatalHandler fatal, String thread, Throwable cause) {
     log.error("{} failed", thread, cause);
     boolean storage =
         cause instanceof StorageFailure

@@ -37,8 +37,8 @@ import org.slf4j.LoggerFactory;
 public final class PinnedCheckpoints {
   private static final Logger log = LoggerFactory.getLogger(PinnedCheckpoints.class);
 
-  public static final String FOLDER = "checkpoints";
-  public static final long IDLE_NANOS = 60_000_000_000L;
+  public static final String DIRECTORY = "checkpoints";
+  public static final long IDLE_TIMEOUT_NANOS = 60_000_000_000L;
   public static final int MAX_PER_GROUP = 8;
   public static final int MAX_READ_BYTES = 1 << 20;
   public static final int MAX_DIGEST_BYTES = 64 << 20;
@@ -52,7 +52,7 @@ public final class PinnedCheckpoints {
      */
     @Nullable OpenedCheckpoint description;
 
-    long usedNanos;
+    long lastUsedNanos;
 
     Pin(int group) {
       this.group = group;
@@ -63,7 +63,7 @@ public final class PinnedCheckpoints {
   private final Disk disk;
   private final Clock clock;
   private final long minFreeBytes;
-  private final Executor files;
+  private final Executor fileExecutor;
 
   // Guarded by this.
   private final RandomGenerator random;
@@ -73,18 +73,18 @@ public final class PinnedCheckpoints {
    * Deletes the checkpoints that an earlier process has left.
    *
    * @param minFreeBytes the free disk space below which the node keeps no checkpoints
-   * @param files runs the file operations after a state machine has written a checkpoint
+   * @param fileExecutor runs the file operations after a state machine has written a checkpoint
    */
   public PinnedCheckpoints(
-      BackupHandler node, NodeEnvironment env, long minFreeBytes, Executor files)
+      BackupHandler node, NodeEnvironment env, long minFreeBytes, Executor fileExecutor)
       throws IOException {
     this.node = node;
     this.disk = env.disk();
     this.clock = env.clock();
     this.random = env.random().stream("checkpoints");
     this.minFreeBytes = minFreeBytes;
-    this.files = files;
-    disk.deleteRecursively(FOLDER);
+    this.fileExecutor = fileExecutor;
+    disk.deleteRecursively(DIRECTORY);
   }
 
   public CompletableFuture<OpenedCheckpoint> open(OpenCheckpointRequest request)
@@ -94,22 +94,23 @@ public final class PinnedCheckpoints {
     }
     long id = reserve(request.getGroup());
     try {
-      disk.createDirectories(folder(id));
+      disk.createDirectories(directory(id));
     } catch (IOException e) {
       delete(id);
       throw e;
     }
-    CompletableFuture<OpenedCheckpoint> taken = node.checkpoint(request, folder(id));
-    CompletableFuture<Boolean> onFiles = new CompletableFuture<>();
+    CompletableFuture<OpenedCheckpoint> taken = node.checkpoint(request, directory(id));
+    CompletableFuture<Boolean> resumedOnExecutor = new CompletableFuture<>();
     CompletableFuture<OpenedCheckpoint> pinned =
-        onFiles
+        resumedOnExecutor
             .thenApply(_ -> pin(id, taken.join()))
             .whenComplete((_, failure) -> {
               if (failure != null) {
                 delete(id);
               }
             });
-    var _ = taken.whenComplete((_, _) -> files.execute(() -> onFiles.complete(true)));
+    var _ =
+        taken.whenComplete((_, _) -> fileExecutor.execute(() -> resumedOnExecutor.complete(true)));
     return pinned;
   }
 
@@ -127,8 +128,8 @@ public final class PinnedCheckpoints {
   private OpenedCheckpoint pin(long id, OpenedCheckpoint taken) {
     OpenedCheckpoint.Builder description = taken.toBuilder().setId(id);
     try {
-      for (String name : disk.list(folder(id))) {
-        try (DiskFile file = disk.open(folder(id) + "/" + name, Disk.OpenMode.READ)) {
+      for (String name : disk.list(directory(id))) {
+        try (DiskFile file = disk.open(directory(id) + "/" + name, Disk.OpenMode.READ)) {
           description.addFilesBuilder().setName(name).setSizeBytes(file.size());
         }
       }
@@ -137,19 +138,19 @@ public final class PinnedCheckpoints {
     }
     Pin pin = new Pin(taken.getGroup());
     pin.description = description.build();
-    pin.usedNanos = clock.nanoTime();
+    pin.lastUsedNanos = clock.nanoTime();
     synchronized (this) {
       pins.put(id, pin);
     }
     return description.build();
   }
 
-  private static String folder(long id) {
-    return FOLDER + "/" + Long.toHexString(id);
+  private static String directory(long id) {
+    return DIRECTORY + "/" + Long.toHexString(id);
   }
 
   /** Keeps the checkpoint for another minute. */
-  public synchronized OpenedCheckpoint keep(long id) {
+  public synchronized OpenedCheckpoint keepAlive(long id) {
     Pin pin = pins.get(id);
     if (pin == null || pin.description == null) {
       throw new BackupRefusedException(
@@ -157,14 +158,14 @@ public final class PinnedCheckpoints {
           "the node has released the checkpoint: it has restarted, its disk is nearly full,"
               + " or the reader was silent for a minute");
     }
-    pin.usedNanos = clock.nanoTime();
+    pin.lastUsedNanos = clock.nanoTime();
     return pin.description;
   }
 
   public ByteString read(FileRange range) throws IOException {
     try (DiskFile file = open(range, MAX_READ_BYTES)) {
       ByteBuffer buffer = ByteBuffer.allocate(range.getLength());
-      fill(file, range.getOffset(), buffer);
+      readFully(file, range.getOffset(), buffer);
       return UnsafeByteOperations.unsafeWrap(buffer.array());
     }
   }
@@ -175,7 +176,7 @@ public final class PinnedCheckpoints {
       ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES);
       for (int done = 0; done < range.getLength(); done += BUFFER_BYTES) {
         buffer.clear().limit(Math.min(BUFFER_BYTES, range.getLength() - done));
-        fill(file, range.getOffset() + done, buffer);
+        readFully(file, range.getOffset() + done, buffer);
         digest.update(buffer.flip());
       }
       return ByteString.copyFrom(digest.digest());
@@ -188,7 +189,7 @@ public final class PinnedCheckpoints {
   private DiskFile open(FileRange range, int maxBytes) throws IOException {
     int length = range.getLength();
     boolean within =
-        keep(range.getCheckpoint()).getFilesList().stream()
+        keepAlive(range.getCheckpoint()).getFilesList().stream()
             .anyMatch(file ->
                 file.getName().equals(range.getName())
                     && range.getOffset() <= file.getSizeBytes() - length);
@@ -197,10 +198,11 @@ public final class PinnedCheckpoints {
           Reason.INVALID,
           "expected at most " + maxBytes + " bytes within a file of the checkpoint");
     }
-    return disk.open(folder(range.getCheckpoint()) + "/" + range.getName(), Disk.OpenMode.READ);
+    return disk.open(directory(range.getCheckpoint()) + "/" + range.getName(), Disk.OpenMode.READ);
   }
 
-  private static void fill(DiskFile file, long position, ByteBuffer buffer) throws IOException {
+  private static void readFully(DiskFile file, long position, ByteBuffer buffer)
+      throws IOException {
     file.read(position, buffer);
     if (buffer.hasRemaining()) {
       throw new IOException("a file of the checkpoint has become shorter");
@@ -230,12 +232,13 @@ public final class PinnedCheckpoints {
       expired =
           pins.entrySet().stream()
               .filter(pin -> pin.getValue().description != null)
-              .filter(pin -> low || nowNanos - pin.getValue().usedNanos >= IDLE_NANOS)
+              .filter(pin -> low || nowNanos - pin.getValue().lastUsedNanos >= IDLE_TIMEOUT_NANOS)
               .map(pin -> pin.getKey())
               .toList();
     }
     for (long id : expired) {
-      log.warn("{} is released: {}", folder(id), low ? "the disk runs low" : "its reader is gone");
+      log.warn(
+          "{} is released: {}", directory(id), low ? "the disk runs low" : "its reader is gone");
       delete(id);
     }
   }
@@ -251,9 +254,9 @@ public final class PinnedCheckpoints {
       }
     }
     try {
-      disk.deleteRecursively(folder(id));
+      disk.deleteRecursively(directory(id));
     } catch (IOException e) {
-      log.warn("{} stays until the next start", folder(id), e);
+      log.warn("{} stays until the next start", directory(id), e);
     }
   }
 }

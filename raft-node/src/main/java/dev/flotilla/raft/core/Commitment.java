@@ -54,7 +54,7 @@ final class Commitment {
     }
   }
 
-  void applied(long index) {
+  void onApplied(long index) {
     if (index > announcedIndex) {
       throw new IllegalStateException(
           "applied " + index + " although only " + announcedIndex + " was announced");

@@ -66,18 +66,18 @@ final class ConfigChange {
   }
 
   void change(Input.ChangeMembership input) {
-    Refusal refusal = refusal(input.target());
+    Refusal refusal = rejectionReason(input.target());
     if (refusal != null) {
       replica.out.emit(new Effect.ProposalRefused(input.proposalId(), refusal));
       return;
     }
     Membership next = firstStep(replica.memberships.effective(), input.target());
-    Entry entry = append(next, input.stampMillis());
+    Entry entry = append(next, input.timestampMillis());
     replica.out.emit(new Effect.ProposalAccepted(input.proposalId(), entry.index(), entry.term()));
     replication.broadcast();
   }
 
-  private @Nullable Refusal refusal(Membership target) {
+  private @Nullable Refusal rejectionReason(Membership target) {
     if (!replica.isLeader()) {
       return Refusal.NOT_LEADER;
     }
@@ -129,7 +129,7 @@ final class ConfigChange {
             target.incarnationOf(node) != 0
                 && followers.matchIndexOf(node) >= replica.memberships.effectiveIndex();
     return target.voters().stream().allMatch(node -> current.isVoter(node) || ready.test(node))
-        && new Quorum(target).holds(ready);
+        && new Quorum(target).isSatisfiedBy(ready);
   }
 
   /** Starts a change initiated by the leader itself. The effective membership must be settled. */
@@ -156,15 +156,15 @@ final class ConfigChange {
   }
 
   /** Returns the membership that follows a joint one. */
-  static Membership leave(Membership joint) {
+  static Membership leaveJoint(Membership joint) {
     TreeSet<Integer> learners = new TreeSet<>(joint.learners());
     learners.addAll(joint.learnersNext());
     return new Membership(joint.voters(), Set.of(), learners, Set.of(), joint.members());
   }
 
-  private Entry append(Membership next, long stampMillis) {
+  private Entry append(Membership next, long timestampMillis) {
     Entry entry =
-        replication.append(EntryKind.MEMBERSHIP, stampMillis, MembershipCodec.encode(next));
+        replication.append(EntryKind.MEMBERSHIP, timestampMillis, MembershipCodec.encode(next));
     replica.memberships.append(entry.index(), next);
     followers.update();
     return entry;
@@ -178,15 +178,15 @@ final class ConfigChange {
       return;
     }
     if (effective.isJoint()) {
-      append(leave(effective), 0);
+      append(leaveJoint(effective), 0);
       replication.broadcast();
       return;
     }
-    boolean leaves = !effective.isVoter(replica.self);
-    if (leaves || followers.all().size() != effective.all().size() - 1) {
+    boolean leaderRemoved = !effective.isVoter(replica.self);
+    if (leaderRemoved || followers.all().size() != effective.all().size() - 1) {
       rounds.send(false); // removed nodes learn that their removal is committed
     }
-    if (leaves) {
+    if (leaderRemoved) {
       stepDown();
       return;
     }

@@ -92,7 +92,7 @@ public sealed interface Effect {
    * @param registered the incarnation in the membership
    * @param incarnation the sender's incarnation
    */
-  record UnknownPeerHeard(int node, long registered, long incarnation) implements Effect {}
+  record UnknownPeerSeen(int node, long registered, long incarnation) implements Effect {}
 
   /**
    * A peer reports that the committed membership at {@code index} excludes this node, which was

@@ -84,7 +84,7 @@ final class Election {
       // this replica from disrupting the leader.
       resetTimer(randomBetween(options.heartbeatNanos(), options.electionTimeoutMinNanos()));
     }
-    if (replica.quorum().isAlone(replica.self)) {
+    if (replica.quorum().isSoleVoter(replica.self)) {
       deadlineNanos = now; // there is no leader to wait for
     }
   }
@@ -101,7 +101,7 @@ final class Election {
     return leaderContactNanos == Progress.NEVER ? Long.MAX_VALUE : nowNanos - leaderContactNanos;
   }
 
-  void heardFromLeader() {
+  void onLeaderContact() {
     leaderContactNanos = replica.nowNanos;
     leaderLost = false;
     timeoutExtended = false;
@@ -110,32 +110,32 @@ final class Election {
   }
 
   /** Waits a full election timeout for the next leader after this replica has stepped down. */
-  void leadershipLost() {
+  void onLeadershipLost() {
     resetTimer(randomTimeout());
   }
 
-  void campaignEnded() {
+  void endCampaign() {
     tally = null;
   }
 
-  void newTerm() {
+  void onNewTerm() {
     leaderLost = false;
   }
 
   /**
    * Shortens the election timeout, because a leader whose connection broke is probably dead.
    *
-   * @param afterOthers whether to let the other followers campaign first
+   * @param deferCampaign whether to let the other followers campaign first
    */
-  void onLeaderUnreachable(boolean afterOthers) {
+  void onLeaderUnreachable(boolean deferCampaign) {
     if (leaderLost) {
       return;
     }
     leaderLost = true;
     shortTimeoutUntilNanos = replica.nowNanos + replica.options.electionTimeoutMaxNanos();
     // Candidates that begin within a round trip of each other split the votes.
-    long spread = replica.options.leaderLostElectionNanos() + farthestVoterNanos();
-    long wait = randomBetween(0, spread) + (afterOthers ? spread : 0);
+    long spread = replica.options.leaderLostElectionNanos() + maxVoterRttNanos();
+    long wait = randomBetween(0, spread) + (deferCampaign ? spread : 0);
     deadlineNanos = Math.min(deadlineNanos, notBeforeLeaseEnd(replica.nowNanos + wait));
   }
 
@@ -143,9 +143,9 @@ final class Election {
     if (replica.nowNanos < deadlineNanos || !replica.mayCampaign()) {
       return;
     }
-    long late = replica.nowNanos - deadlineNanos;
+    long overdueNanos = replica.nowNanos - deadlineNanos;
     if (replica.role == Role.FOLLOWER
-        && late > replica.options.electionTimeoutMinNanos()
+        && overdueNanos > replica.options.electionTimeoutMinNanos()
         && !timeoutExtended) {
       // This process was paused, not the leader (hazard H28): handle the messages in the queue
       // first.
@@ -158,9 +158,9 @@ final class Election {
 
   private void startPreVote() {
     roles.toPreCandidate();
-    VoteTally answers = new VoteTally(replica.quorum(), replica.needsAllVotes());
-    answers.record(replica.self, true);
-    tally = answers;
+    VoteTally votes = new VoteTally(replica.quorum(), replica.needsAllVotes());
+    votes.record(replica.self, true);
+    tally = votes;
     resetTimer(randomRetryTimeout());
     long lastIndex = replica.log.lastIndex();
     long lastTerm = replica.log.lastTerm();
@@ -168,14 +168,14 @@ final class Election {
       replica.out.sendWhenDurable(
           new PreVoteRequest(replica.self, voter, replica.term() + 1, lastIndex, lastTerm));
     }
-    resolve(answers);
+    actOnOutcome(votes);
   }
 
   private void campaign(boolean leadershipTransfer) {
     roles.toCandidate();
     campaigns++;
-    VoteTally answers = new VoteTally(replica.quorum(), replica.needsAllVotes());
-    tally = answers;
+    VoteTally votes = new VoteTally(replica.quorum(), replica.needsAllVotes());
+    tally = votes;
     resetTimer(randomRetryTimeout());
     long lastIndex = replica.log.lastIndex();
     long lastTerm = replica.log.lastTerm();
@@ -187,8 +187,8 @@ final class Election {
     // The candidate's own vote counts once it is on disk.
   }
 
-  private void resolve(VoteTally answers) {
-    switch (answers.outcome()) {
+  private void actOnOutcome(VoteTally votes) {
+    switch (votes.outcome()) {
       case PENDING -> {}
       case LOST -> roles.toFollower(replica.term(), 0);
       case WON -> {
@@ -214,7 +214,7 @@ final class Election {
             request.from(),
             grant ? request.term() : replica.term(),
             grant,
-            replica.memberships.removalOf(request.from(), replica.commitment.index())));
+            replica.memberships.removalIndexOf(request.from(), replica.commitment.index())));
   }
 
   /**
@@ -234,16 +234,16 @@ final class Election {
       roles.toFollower(reply.term(), 0);
       return;
     }
-    VoteTally answers = tally;
-    long answersTerm = reply.granted() ? replica.term() + 1 : replica.term();
+    VoteTally votes = tally;
+    long expectedTerm = reply.granted() ? replica.term() + 1 : replica.term();
     if (replica.role != Role.PRE_CANDIDATE
-        || answers == null
-        || reply.term() != answersTerm
+        || votes == null
+        || reply.term() != expectedTerm
         || !replica.voteCounts(reply.from(), incarnation)) {
       return;
     }
-    answers.record(reply.from(), reply.granted());
-    resolve(answers);
+    votes.record(reply.from(), reply.granted());
+    actOnOutcome(votes);
   }
 
   /**
@@ -252,9 +252,9 @@ final class Election {
    * it and however old it is.
    */
   private void onRemoval(PreVoteReply reply) {
-    boolean known = replica.isRemovalReported();
+    boolean alreadyReported = replica.isRemovalReported();
     replica.onRemovalReported(reply.removedAt());
-    if (known || !replica.isRemovalReported()) {
+    if (alreadyReported || !replica.isRemovalReported()) {
       return;
     }
     if (replica.role == Role.PRE_CANDIDATE || replica.role == Role.CANDIDATE) {
@@ -270,11 +270,11 @@ final class Election {
 
   /** Handles a request of the current term. */
   void onVoteRequest(VoteRequest request) {
-    boolean free =
+    boolean voteAvailable =
         replica.voteState.vote() == request.from()
             || (replica.voteState.vote() == HardState.NO_VOTE && replica.leader == 0);
     boolean grant =
-        free
+        voteAvailable
             && replica.mayVote()
             && replica.log.isUpToDate(request.lastLogIndex(), request.lastLogTerm());
     if (grant) {
@@ -297,26 +297,26 @@ final class Election {
    * @param incarnation the sender's incarnation
    */
   void onVoteReply(VoteReply reply, long incarnation) {
-    VoteTally answers = tally;
+    VoteTally votes = tally;
     if (replica.role != Role.CANDIDATE
-        || answers == null
+        || votes == null
         || !replica.voteCounts(reply.from(), incarnation)) {
       return;
     }
     // The request was sent after our own vote was on disk, so any reply proves that it is.
-    answers.record(replica.self, true);
-    answers.record(reply.from(), reply.granted());
-    resolve(answers);
+    votes.record(replica.self, true);
+    votes.record(reply.from(), reply.granted());
+    actOnOutcome(votes);
   }
 
   void onHardStateDurable(HardState hardState) {
-    VoteTally answers = tally;
+    VoteTally votes = tally;
     if (replica.role == Role.CANDIDATE
-        && answers != null
+        && votes != null
         && hardState.term() == replica.term()
         && hardState.vote() == replica.self) {
-      answers.record(replica.self, true);
-      resolve(answers);
+      votes.record(replica.self, true);
+      actOnOutcome(votes);
     }
   }
 
@@ -376,17 +376,17 @@ final class Election {
   private long randomRetryTimeout() {
     if (replica.nowNanos < shortTimeoutUntilNanos) {
       long spread = replica.options.leaderLostElectionNanos();
-      long distance = farthestVoterNanos();
-      long min = Math.max(spread / 2, replica.options.heartbeatNanos()) + 2 * distance;
-      return randomBetween(min, min + spread + distance);
+      long rttNanos = maxVoterRttNanos();
+      long min = Math.max(spread / 2, replica.options.heartbeatNanos()) + 2 * rttNanos;
+      return randomBetween(min, min + spread + rttNanos);
     }
     return randomTimeout();
   }
 
-  private long farthestVoterNanos() {
+  private long maxVoterRttNanos() {
     return otherVoters().stream()
         .filter(voter -> voter != replica.leader)
-        .mapToLong(replica.distances::applyAsLong)
+        .mapToLong(replica.rttNanos::applyAsLong)
         .max()
         .orElse(0);
   }

@@ -82,12 +82,12 @@ final class EntryLog {
     return durableIndex;
   }
 
-  boolean holdsTermOf(long index) {
+  boolean hasTermAt(long index) {
     return index >= base.index() && index <= lastIndex;
   }
 
   long termAt(long index) {
-    if (!holdsTermOf(index)) {
+    if (!hasTermAt(index)) {
       throw new IllegalStateException(
           "term of " + index + " is outside the log " + base.index() + ".." + lastIndex);
     }
@@ -95,12 +95,12 @@ final class EntryLog {
   }
 
   boolean matches(long index, long term) {
-    return holdsTermOf(index) && terms.termAt(index) == term;
+    return hasTermAt(index) && terms.termAt(index) == term;
   }
 
   /** Returns the checksum of the log up to {@code index}, or 0 if unknown. */
   int chainAt(long index) {
-    return holdsTermOf(index) ? chain.at(index) : LogChain.UNKNOWN;
+    return hasTermAt(index) ? chain.at(index) : LogChain.UNKNOWN;
   }
 
   /**
@@ -115,7 +115,7 @@ final class EntryLog {
       return index;
     }
     if (index == lastIndex) {
-      chain.learnLast(otherChain);
+      chain.adoptLastIfUnknown(otherChain);
       return -1; // the usual case: all entries are new
     }
     int other = otherChain;
@@ -124,12 +124,12 @@ final class EntryLog {
           || (entry.index() >= base.index() && !matches(entry.index(), entry.term()))) {
         break;
       }
-      other = chain.after(other, entry);
+      other = chain.extend(other, entry);
       if (differs(entry.index(), other)) {
         return entry.index();
       }
       if (entry.index() == lastIndex) {
-        chain.learnLast(other);
+        chain.adoptLastIfUnknown(other);
       }
     }
     return -1;
@@ -181,7 +181,7 @@ final class EntryLog {
    * H23): otherwise the tail was replaced, and its new entries may not be on disk. Equal index and
    * term mean equal logs up to there (log matching).
    */
-  boolean madeDurable(long index, long term) {
+  boolean markDurable(long index, long term) {
     if (index <= durableIndex || !matches(index, term)) {
       return false;
     }
@@ -195,15 +195,15 @@ final class EntryLog {
    * every entry would outlive a garbage collection, and copying the entries makes GC pauses ten
    * times as long.
    */
-  void release(long appliedIndex, List<Progress> followers) {
-    long unused = Math.min(appliedIndex, durableIndex);
+  void evictApplied(long appliedIndex, List<Progress> followers) {
+    long evictUpTo = Math.min(appliedIndex, durableIndex);
     for (Progress follower : followers) {
       // Followers that are further behind are already served from disk.
       if (follower.nextIndex >= cache.first()) {
-        unused = Math.min(unused, follower.nextIndex - 1);
+        evictUpTo = Math.min(evictUpTo, follower.nextIndex - 1);
       }
     }
-    cache.evict(MIN_CACHED_BYTES, unused);
+    cache.evict(MIN_CACHED_BYTES, evictUpTo);
   }
 
   void compactTo(SnapshotMeta newBase) {

@@ -42,9 +42,9 @@ final class FollowerHandler {
    * @return whether the sender is followed
    */
   private boolean follow(int leader, long incarnation) {
-    boolean known = replica.knows(leader, incarnation);
-    boolean first = replica.leader == 0 || replica.leader == leader || leaderUnknown;
-    if (replica.isLeader() || !first) {
+    boolean known = replica.isKnownMember(leader, incarnation);
+    boolean noRivalLeader = replica.leader == 0 || replica.leader == leader || leaderUnknown;
+    if (replica.isLeader() || !noRivalLeader) {
       if (!known) {
         return false;
       }
@@ -57,7 +57,7 @@ final class FollowerHandler {
         || replica.role == Role.PRE_CANDIDATE) {
       roles.toFollower(replica.term(), leader);
     }
-    election.heardFromLeader();
+    election.onLeaderContact();
     return true;
   }
 
@@ -67,11 +67,11 @@ final class FollowerHandler {
     }
     EntryLog log = replica.log;
     long baseIndex = log.base().index();
-    long verified = request.prevIndex() + request.entries().size();
-    if (verified <= baseIndex) {
+    long verifiedIndex = request.prevIndex() + request.entries().size();
+    if (verifiedIndex <= baseIndex) {
       // A snapshot or compaction covers all of these entries, so they are committed and agree with
       // the leader (hazard H21 in docs/internals/hazards.md).
-      accept(request, verified);
+      accept(request, verifiedIndex);
       return;
     }
     if (request.prevIndex() >= baseIndex && !log.matches(request.prevIndex(), request.prevTerm())) {
@@ -87,13 +87,13 @@ final class FollowerHandler {
     if (!store(request, baseIndex)) {
       return;
     }
-    leaderUnknown = !replica.knows(request.from(), incarnation);
+    leaderUnknown = !replica.isKnownMember(request.from(), incarnation);
     if (!leaderUnknown) {
       // Limited to what this request verified: after that, our log may still hold the tail of a
       // deposed leader (hazard H20).
-      replica.commitment.advanceTo(Math.min(request.commitIndex(), verified), log);
+      replica.commitment.advanceTo(Math.min(request.commitIndex(), verifiedIndex), log);
     }
-    accept(request, verified);
+    accept(request, verifiedIndex);
   }
 
   /**
@@ -103,14 +103,14 @@ final class FollowerHandler {
   private boolean store(AppendEntries request, long baseIndex) {
     EntryLog log = replica.log;
     List<Entry> entries = request.entries();
-    int known = 0;
+    int alreadyStored = 0;
     long index = request.prevIndex() + 1;
-    while (known < entries.size()
-        && (index < baseIndex || log.matches(index, entries.get(known).term()))) {
-      known++;
+    while (alreadyStored < entries.size()
+        && (index < baseIndex || log.matches(index, entries.get(alreadyStored).term()))) {
+      alreadyStored++;
       index++;
     }
-    if (known == entries.size()) {
+    if (alreadyStored == entries.size()) {
       return true; // duplicate: must not truncate the entries that follow (hazard H21)
     }
     if (index <= replica.commitment.index()) {
@@ -125,7 +125,7 @@ final class FollowerHandler {
       log.truncateFrom(index);
       replica.memberships.truncateFrom(index);
     }
-    List<Entry> added = List.copyOf(entries.subList(known, entries.size()));
+    List<Entry> added = List.copyOf(entries.subList(alreadyStored, entries.size()));
     for (Entry entry : added) {
       if (entry.index() != log.lastIndex() + 1) {
         throw new IllegalStateException(
@@ -192,7 +192,7 @@ final class FollowerHandler {
    * 10 of its old term would then confirm round 10 of the new term, and thus reads that no quorum
    * has confirmed.
    */
-  void answerStaleLeader(Message message) {
+  void replyToStaleLeader(Message message) {
     replica.out.sendWhenDurable(
         new HeartbeatReply(replica.self, message.from(), replica.term(), HeartbeatRounds.NO_ROUND));
   }
@@ -211,7 +211,7 @@ final class FollowerHandler {
       return;
     }
     if (base.index() <= commitIndex) {
-      if (log.holdsTermOf(base.index()) && !log.matches(base.index(), base.term())) {
+      if (log.hasTermAt(base.index()) && !log.matches(base.index(), base.term())) {
         return; // conflicts with committed entries: not a snapshot of this log
       }
       acknowledge(from, commitIndex);

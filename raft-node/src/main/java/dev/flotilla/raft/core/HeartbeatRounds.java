@@ -48,7 +48,7 @@ final class HeartbeatRounds {
    * The first round since the last process pause. A follower's replies count as contact only once
    * it has acknowledged this round or a later one.
    */
-  private long freshRound;
+  private long firstRoundAfterPause;
 
   /**
    * The time of the next regular heartbeat. Its phase is chosen randomly once per term, from a few
@@ -68,7 +68,7 @@ final class HeartbeatRounds {
 
   void start() {
     round = NO_ROUND;
-    freshRound = NO_ROUND;
+    firstRoundAfterPause = NO_ROUND;
     long period = replica.options.heartbeatNanos();
     long phase = replica.random.nextInt(PHASES) * (period / PHASES);
     nextHeartbeatNanos = phase + Math.ceilDiv(replica.nowNanos + 1 - phase, period) * period;
@@ -88,8 +88,8 @@ final class HeartbeatRounds {
    */
   void scheduleNextHeartbeat() {
     long period = replica.options.heartbeatNanos();
-    long late = replica.nowNanos - nextHeartbeatNanos;
-    nextHeartbeatNanos += (late / period + 1) * period;
+    long overdueNanos = replica.nowNanos - nextHeartbeatNanos;
+    nextHeartbeatNanos += (overdueNanos / period + 1) * period;
   }
 
   /**
@@ -102,7 +102,7 @@ final class HeartbeatRounds {
     round++;
     sentNanos[(int) (round % TRACKED_ROUNDS)] = replica.nowNanos;
     for (Progress progress : followers.all()) {
-      progress.inflights.setDistance(replica.distances.applyAsLong(progress.node));
+      progress.inflights.setRoundTrip(replica.rttNanos.applyAsLong(progress.node));
       replica.out.sendNow(heartbeatTo(progress, quiesce));
     }
   }
@@ -115,32 +115,32 @@ final class HeartbeatRounds {
         replica.self, progress.node, replica.term(), round, commit, progress.incarnation, quiesce);
   }
 
-  void answered(Progress progress, long answeredRound) {
-    if (answeredRound > round) {
+  void onReply(Progress progress, long replyRound) {
+    if (replyRound > round) {
       throw new IllegalStateException(
-          "node " + progress.node + " answered round " + answeredRound + " of " + round);
+          "node " + progress.node + " answered round " + replyRound + " of " + round);
     }
-    if (answeredRound > progress.ackedRound) {
-      progress.ackedRound = answeredRound;
-      if (round - answeredRound < TRACKED_ROUNDS) {
-        progress.ackedRoundSentNanos = sentNanos[(int) (answeredRound % TRACKED_ROUNDS)];
+    if (replyRound > progress.ackedRound) {
+      progress.ackedRound = replyRound;
+      if (round - replyRound < TRACKED_ROUNDS) {
+        progress.ackedRoundSentNanos = sentNanos[(int) (replyRound % TRACKED_ROUNDS)];
       }
     }
-    heardFrom(progress);
+    recordContact(progress);
   }
 
   /**
    * Records a reply of this term as contact, provided that the follower has acknowledged a round
    * sent since the last process pause.
    */
-  void heardFrom(Progress progress) {
-    if (progress.ackedRound >= freshRound) {
+  void recordContact(Progress progress) {
+    if (progress.ackedRound >= firstRoundAfterPause) {
       progress.lastContactNanos = replica.nowNanos;
     }
   }
 
-  long confirmed() {
-    return Math.min(round, replica.quorum().reached(ackedRoundOf));
+  long confirmedRound() {
+    return Math.min(round, replica.quorum().quorumValue(ackedRoundOf));
   }
 
   /**
@@ -148,14 +148,14 @@ final class HeartbeatRounds {
    * §6.4.1). The lease is counted from the moment the acknowledged rounds were sent (hazard H4).
    */
   long leaseEndNanos() {
-    return replica.quorum().reached(ackedRoundSentOf)
+    return replica.quorum().quorumValue(ackedRoundSentOf)
         + replica.options.electionTimeoutMinNanos()
         - replica.options.leaseMarginNanos();
   }
 
   boolean quorumLost() {
-    long heard = replica.quorum().reached(lastContactOf);
-    return replica.nowNanos - heard > replica.options.electionTimeoutMaxNanos();
+    long quorumContactNanos = replica.quorum().quorumValue(lastContactOf);
+    return replica.nowNanos - quorumContactNanos > replica.options.electionTimeoutMaxNanos();
   }
 
   /**
@@ -163,7 +163,7 @@ final class HeartbeatRounds {
    * next round or a later one can extend it.
    */
   void afterPause() {
-    freshRound = round + 1;
+    firstRoundAfterPause = round + 1;
     for (Progress progress : followers.all()) {
       progress.lastContactNanos = replica.nowNanos;
     }

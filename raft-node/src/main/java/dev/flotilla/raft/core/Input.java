@@ -21,9 +21,9 @@ public sealed interface Input {
    * A client proposes a command.
    *
    * @param proposalId an id that the caller chooses and the resulting effect repeats
-   * @param stampMillis the wall-clock time to store in the entry
+   * @param timestampMillis the wall-clock time to store in the entry
    */
-  record Propose(long proposalId, long stampMillis, byte[] payload) implements Input {}
+  record Propose(long proposalId, long timestampMillis, byte[] payload) implements Input {}
 
   /**
    * A client asks for an index at which a read is linearizable. Answered by {@link
@@ -45,7 +45,8 @@ public sealed interface Input {
    * @param target the desired voters and learners. The target must not be joint, and must keep the
    *     incarnations that the latest membership in the log records
    */
-  record ChangeMembership(long proposalId, long stampMillis, Membership target) implements Input {}
+  record ChangeMembership(long proposalId, long timestampMillis, Membership target)
+      implements Input {}
 
   /**
    * The last {@link Effect.PersistHardState} emitted before the node's fsync is on disk. Only then
@@ -65,11 +66,11 @@ public sealed interface Input {
    *
    * @param transferNanos how long a snapshot of the state may take to arrive. A follower that gets
    *     one has this much more time to catch up
-   * @param hasRoom whether there is enough space to retain entries for followers whose snapshot
+   * @param hasSpace whether there is enough space to retain entries for followers whose snapshot
    *     would be expensive
    * @param isLarge whether a snapshot is larger than the log's size limit
    */
-  record Compact(long index, long transferNanos, boolean hasRoom, boolean isLarge)
+  record Compact(long index, long transferNanos, boolean hasSpace, boolean isLarge)
       implements Input {
     /** Creates a request for a small state, whose snapshot takes negligible time to transfer. */
     public Compact(long index) {

@@ -15,12 +15,12 @@ final class Invariants {
   private int voteBefore;
   private long commitBefore;
   private long lastIndexBefore;
-  private boolean ledBefore;
+  private boolean wasLeader;
 
   Invariants(ReplicaState replica, ProgressTracker followers) {
     this.replica = replica;
     this.followers = followers;
-    remember();
+    savePreviousState();
   }
 
   void check() {
@@ -43,10 +43,10 @@ final class Invariants {
     require(log.durableIndex() <= log.lastIndex(), "durable index <= last index");
     require(log.lastTerm() <= term, "no entry is newer than the term");
     checkRole();
-    if (ledBefore && replica.isLeader() && term == termBefore) {
+    if (wasLeader && replica.isLeader() && term == termBefore) {
       require(log.lastIndex() >= lastIndexBefore, "a leader only appends");
     }
-    remember();
+    savePreviousState();
   }
 
   private void checkRole() {
@@ -78,12 +78,12 @@ final class Invariants {
         "appends are in flight only where the logs are known to agree");
   }
 
-  private void remember() {
+  private void savePreviousState() {
     termBefore = replica.term();
     voteBefore = replica.voteState.vote();
     commitBefore = replica.commitment.index();
     lastIndexBefore = replica.log.lastIndex();
-    ledBefore = replica.isLeader();
+    wasLeader = replica.isLeader();
   }
 
   private void require(boolean holds, String rule) {

@@ -58,7 +58,7 @@ final class LeadershipTransfer {
    * Starts a transfer to the given node, or to the best follower if the id is 0. If a transfer is
    * already in progress, its outcome also serves as the outcome of this request.
    */
-  void start(int wanted) {
+  void start(int requested) {
     if (target != 0) {
       return;
     }
@@ -66,15 +66,18 @@ final class LeadershipTransfer {
       replica.out.emit(new Effect.TransferEnded(0, "not the leader"));
       return;
     }
-    if (wanted == replica.self) {
-      replica.out.emit(new Effect.TransferEnded(wanted, "already the leader"));
+    if (requested == replica.self) {
+      replica.out.emit(new Effect.TransferEnded(requested, "already the leader"));
       return;
     }
-    Progress successor = wanted == 0 ? bestFollower() : voter(wanted);
+    Progress successor = requested == 0 ? bestFollower() : voter(requested);
     if (successor == null) {
       replica.out.emit(
           new Effect.TransferEnded(
-              0, wanted == 0 ? "no follower is fit to lead" : "node " + wanted + " is no voter"));
+              0,
+              requested == 0
+                  ? "no follower is fit to lead"
+                  : "node " + requested + " is no voter"));
       return;
     }
     target = successor.node;
@@ -106,10 +109,10 @@ final class LeadershipTransfer {
    * Returns whether the first follower has the longer log. A tie goes to the shorter round-trip
    * time, so that leadership stays in the same data centre if possible.
    */
-  private boolean isBetter(Progress one, Progress other) {
-    return one.matchIndex != other.matchIndex
-        ? one.matchIndex > other.matchIndex
-        : replica.distances.applyAsLong(one.node) < replica.distances.applyAsLong(other.node);
+  private boolean isBetter(Progress candidate, Progress other) {
+    return candidate.matchIndex != other.matchIndex
+        ? candidate.matchIndex > other.matchIndex
+        : replica.rttNanos.applyAsLong(candidate.node) < replica.rttNanos.applyAsLong(other.node);
   }
 
   private @Nullable Progress voter(int node) {
@@ -152,13 +155,13 @@ final class LeadershipTransfer {
     }
   }
 
-  void leadershipLost() {
+  void onLeadershipLost() {
     timeoutNowSent = false;
     awaitingLeader = target != 0;
   }
 
   /** Ends a transfer that was waiting for the next leader, which may be this replica again. */
-  void leaderKnown(int leader) {
+  void onLeaderKnown(int leader) {
     if (awaitingLeader) {
       end(
           leader == replica.self ? 0 : leader,

@@ -49,13 +49,13 @@ final class LogChain {
     values[0] = base.chain();
   }
 
-  /** Extends the checksum {@code before} by one entry. */
-  int after(int before, Entry entry) {
-    if (before == UNKNOWN) {
+  /** Extends the checksum {@code previous} by one entry. */
+  int extend(int previous, Entry entry) {
+    if (previous == UNKNOWN) {
       return UNKNOWN;
     }
     header.clear();
-    header.putInt(before).putInt(entry.kind().ordinal());
+    header.putInt(previous).putInt(entry.kind().ordinal());
     header.putLong(entry.term()).putLong(entry.stampMillis());
     crc.reset();
     crc.update(header.array(), 0, HEADER_BYTES);
@@ -66,9 +66,9 @@ final class LogChain {
 
   void append(Entry entry) {
     if (head + size == values.length) {
-      makeRoom();
+      ensureCapacity();
     }
-    values[head + size] = after(values[head + size - 1], entry);
+    values[head + size] = extend(values[head + size - 1], entry);
     size++;
   }
 
@@ -78,7 +78,7 @@ final class LogChain {
   }
 
   /** Adopts the leader's checksum at the log's end, if it is unknown here. */
-  void learnLast(int value) {
+  void adoptLastIfUnknown(int value) {
     if (values[head + size - 1] == UNKNOWN) {
       values[head + size - 1] = value;
     }
@@ -96,7 +96,7 @@ final class LogChain {
     baseIndex = index;
   }
 
-  private void makeRoom() {
+  private void ensureCapacity() {
     int capacity = size < values.length / 2 ? values.length : 2 * values.length;
     int[] moved = capacity == values.length ? values : Arrays.copyOf(values, capacity);
     System.arraycopy(values, head, moved, 0, size);

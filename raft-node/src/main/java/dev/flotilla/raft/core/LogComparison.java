@@ -67,16 +67,16 @@ final class LogComparison {
     if (index > log.lastIndex()) {
       return;
     }
-    if (progress.differsAt == 0) {
+    if (progress.mismatchIndex == 0) {
       replica.out.emit(new Effect.LogDiffers(progress.node, index));
     }
-    progress.differsAt = index;
+    progress.mismatchIndex = index;
     progress.matchIndex = 0;
     progress.toProbe(Math.max(index, log.base().index()) + 1);
     progress.pause(round);
     if (replica.committedInTerm()) {
       replica.out.sendNow(new LogDiffers(replica.self, progress.node, replica.term(), index));
-    } else if (replica.quorum().holds(this::refusesOlderEntries)) {
+    } else if (replica.quorum().isSatisfiedBy(this::refusesOlderEntries)) {
       replica.out.emit(new Effect.LogDiffersFromQuorum(index));
     }
   }
@@ -87,7 +87,7 @@ final class LogComparison {
    */
   private boolean refusesOlderEntries(int node) {
     Progress progress = followers.find(node);
-    long index = progress == null ? 0 : progress.differsAt;
+    long index = progress == null ? 0 : progress.mismatchIndex;
     EntryLog log = replica.log;
     return index != 0
         && index <= log.lastIndex()

@@ -33,20 +33,20 @@ public record Member(int node, long incarnation, String address, boolean promote
     return incarnation != 0;
   }
 
-  public Member registeredAs(long newIncarnation) {
+  public Member withIncarnation(long newIncarnation) {
     return new Member(node, newIncarnation, address, promote, replaces);
   }
 
-  public Member promoting(int nodeReplaced) {
+  public Member withPromotion(int nodeReplaced) {
     return new Member(node, incarnation, address, true, nodeReplaced);
   }
 
   /** Returns a copy without a pending promotion. */
-  public Member settled() {
+  public Member withoutPromotion() {
     return new Member(node, incarnation, address, false, 0);
   }
 
-  boolean isPlain() {
+  boolean hasOnlyDefaults() {
     return incarnation == 0 && address.isEmpty() && !promote && replaces == 0;
   }
 }

@@ -55,7 +55,7 @@ public record Membership(
       }
       boolean belongs =
           voters.contains(node) || outgoingVoters.contains(node) || learners.contains(node);
-      if (belongs && !member.isPlain()) {
+      if (belongs && !member.hasOnlyDefaults()) {
         known.put(node, member);
       }
     }
@@ -157,9 +157,9 @@ public record Membership(
     return isEmpty() ? "nobody" : text.toString();
   }
 
-  private void describe(StringBuilder text, String part, Set<Integer> nodes) {
+  private void describe(StringBuilder text, String label, Set<Integer> nodes) {
     if (!nodes.isEmpty()) {
-      text.append(part);
+      text.append(label);
     }
     for (int node : nodes) {
       Member member = member(node);

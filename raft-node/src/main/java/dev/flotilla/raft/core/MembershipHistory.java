@@ -86,11 +86,11 @@ final class MembershipHistory {
    */
   @Nullable Membership lastContaining(int node, long index) {
     for (int i = history.size() - 1; i >= 0; i--) {
-      IndexedMembership at = history.get(i);
-      if (at.membership().contains(node)) {
-        return at.membership();
+      IndexedMembership indexed = history.get(i);
+      if (indexed.membership().contains(node)) {
+        return indexed.membership();
       }
-      if (at.index() <= index) {
+      if (indexed.index() <= index) {
         return null;
       }
     }
@@ -102,14 +102,14 @@ final class MembershipHistory {
    * removed, that is, if neither that membership nor a later one contains the node. Returns 0
    * otherwise, or if that membership is empty.
    */
-  long removalOf(int node, long commitIndex) {
+  long removalIndexOf(int node, long commitIndex) {
     for (int i = history.size() - 1; i >= 0; i--) {
-      IndexedMembership at = history.get(i);
-      if (at.membership().contains(node)) {
+      IndexedMembership indexed = history.get(i);
+      if (indexed.membership().contains(node)) {
         return 0;
       }
-      if (at.index() <= commitIndex) {
-        return at.membership().isEmpty() ? 0 : at.index();
+      if (indexed.index() <= commitIndex) {
+        return indexed.membership().isEmpty() ? 0 : indexed.index();
       }
     }
     return 0;
@@ -137,18 +137,18 @@ final class MembershipHistory {
   boolean mayCampaign(int node, ReplicaIdentity identity, long commitIndex) {
     boolean latest = true;
     for (int i = history.size() - 1; i >= 0; i--) {
-      IndexedMembership at = history.get(i);
-      boolean committed = at.index() <= commitIndex;
-      if (at.membership().contains(node)) {
-        boolean sameReplica = refersTo(at.membership(), node, identity);
+      IndexedMembership indexed = history.get(i);
+      boolean committed = indexed.index() <= commitIndex;
+      if (indexed.membership().contains(node)) {
+        boolean sameReplica = refersTo(indexed.membership(), node, identity);
         if (latest && !sameReplica) {
           return false;
         }
         latest = false;
         if (sameReplica
             && (committed
-                ? at.membership().isVoter(node)
-                : at.membership().voters().contains(node))) {
+                ? indexed.membership().isVoter(node)
+                : indexed.membership().voters().contains(node))) {
           return true;
         }
       }

@@ -65,7 +65,7 @@ final class MembershipReconciler {
   private final LeadershipTransfer transfer;
   private final ConfigChange change;
 
-  private long registrationNanos;
+  private long registrationDeadlineNanos;
   private long nextDemotionNanos;
 
   MembershipReconciler(
@@ -80,7 +80,7 @@ final class MembershipReconciler {
   }
 
   void start() {
-    registrationNanos = replica.nowNanos + REGISTRATION_TIMEOUTS * electionTimeoutNanos();
+    registrationDeadlineNanos = replica.nowNanos + REGISTRATION_TIMEOUTS * electionTimeoutNanos();
     nextDemotionNanos = replica.nowNanos;
   }
 
@@ -104,37 +104,39 @@ final class MembershipReconciler {
     if (!change.isSettled() || transfer.isInProgress()) {
       return;
     }
-    Membership next = withRegistered(membership);
+    Membership next = planRegistration(membership);
     if (next == null) {
-      next = withReplaced(membership);
+      next = planReadmission(membership);
     }
     if (next == null) {
-      next = withPromoted(membership);
+      next = planPromotion(membership);
     }
     if (next != null) {
       change.propose(next);
     }
   }
 
-  private @Nullable Membership withRegistered(Membership membership) {
+  private @Nullable Membership planRegistration(Membership membership) {
     // The common case, checked at every heartbeat and commit.
     if (replica.identity.incarnation() == 0 || membership.areAllRegistered()) {
       return null;
     }
     TreeMap<Integer, Member> members = new TreeMap<>(membership.members());
     boolean changed = false;
-    boolean complete = true;
+    boolean allVotersKnown = true;
     for (int node : membership.all()) {
       Member member = membership.member(node);
-      long heard = liveIncarnationOf(node);
-      if (!member.isRegistered() && heard != 0) {
-        members.put(node, member.registeredAs(heard));
+      long liveIncarnation = liveIncarnationOf(node);
+      if (!member.isRegistered() && liveIncarnation != 0) {
+        members.put(node, member.withIncarnation(liveIncarnation));
         changed = true;
       }
-      complete &= member.isRegistered() || heard != 0 || !membership.isVoter(node);
+      allVotersKnown &= member.isRegistered() || liveIncarnation != 0 || !membership.isVoter(node);
     }
     Membership next = membership.withMembers(members);
-    return changed && (membership.isInitialised() || complete || mayInitialise(next)) ? next : null;
+    return changed && (membership.isInitialised() || allVotersKnown || mayInitialise(next))
+        ? next
+        : null;
   }
 
   /** Returns whether the group may be initialised although some voters have not responded. */
@@ -146,7 +148,7 @@ final class MembershipReconciler {
     boolean promotionPending =
         next.learners().stream().anyMatch(learner -> next.member(learner).promote());
     int majority = next.voters().size() / 2 + 1;
-    return replica.nowNanos >= registrationNanos
+    return replica.nowNanos >= registrationDeadlineNanos
         && registered >= (promotionPending ? majority : majority + 1);
   }
 
@@ -162,12 +164,12 @@ final class MembershipReconciler {
     return replica.nowNanos - progress.lastContactNanos < replica.options.electionTimeoutMinNanos();
   }
 
-  private @Nullable Membership withReplaced(Membership membership) {
+  private @Nullable Membership planReadmission(Membership membership) {
     for (Progress progress : followers.all()) {
       if (!membership.contains(progress.node) || !isReplaced(progress)) {
         continue;
       }
-      Member member = membership.member(progress.node).registeredAs(progress.unknownIncarnation);
+      Member member = membership.member(progress.node).withIncarnation(progress.unknownIncarnation);
       if (membership.isLearner(progress.node)) {
         return membership.with(member);
       }
@@ -176,7 +178,7 @@ final class MembershipReconciler {
         voters.remove(progress.node);
         TreeSet<Integer> learners = new TreeSet<>(membership.learners());
         learners.add(progress.node);
-        Membership next = membershipOf(voters, learners, membership.with(member.promoting(0)));
+        Membership next = membershipOf(voters, learners, membership.with(member.withPromotion(0)));
         if (change.isReady(next)) {
           nextDemotionNanos = replica.nowNanos + DEMOTION_TIMEOUTS * electionTimeoutNanos();
           return next;
@@ -195,11 +197,11 @@ final class MembershipReconciler {
     long now = replica.nowNanos;
     return progress.unknownIncarnation != 0
         && now - progress.unknownPeerSinceNanos >= electionTimeoutNanos()
-        && now - progress.unknownPeerHeardNanos < electionTimeoutNanos()
+        && now - progress.unknownPeerLastSeenNanos < electionTimeoutNanos()
         && now - progress.lastContactNanos >= electionTimeoutNanos();
   }
 
-  private @Nullable Membership withPromoted(Membership membership) {
+  private @Nullable Membership planPromotion(Membership membership) {
     for (int node : membership.learners()) {
       Member member = membership.member(node);
       boolean known = member.isRegistered() || replica.identity.incarnation() == 0;
@@ -210,7 +212,8 @@ final class MembershipReconciler {
         TreeSet<Integer> learners = new TreeSet<>(membership.learners());
         learners.remove(node);
         learners.remove(member.replaces());
-        Membership next = membershipOf(voters, learners, membership.with(member.settled()));
+        Membership next =
+            membershipOf(voters, learners, membership.with(member.withoutPromotion()));
         if (change.isReady(next)) {
           return next;
         }

@@ -43,7 +43,7 @@ final class Outbox {
 
   void persistHardState() {
     if (voteState.isUnwritten()) {
-      deliver(new Effect.PersistHardState(voteState.write()));
+      deliver(new Effect.PersistHardState(voteState.takeUnwritten()));
     }
   }
 

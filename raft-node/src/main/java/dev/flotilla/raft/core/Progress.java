@@ -43,7 +43,7 @@ final class Progress {
    * The index at which the follower reported a checksum mismatch ({@link LogComparison}), or 0 if
    * there is none.
    */
-  long differsAt;
+  long mismatchIndex;
 
   /**
    * In state PROBE, whether an append is unacknowledged. Cleared by the reply to that append or to
@@ -85,7 +85,7 @@ final class Progress {
   /** The time of the first message from {@code unknownIncarnation}. */
   long unknownPeerSinceNanos = NEVER;
 
-  long unknownPeerHeardNanos = NEVER;
+  long unknownPeerLastSeenNanos = NEVER;
 
   final CatchUp catchUp;
 
@@ -98,12 +98,12 @@ final class Progress {
     this.lastContactNanos = nowNanos; // each follower gets one election timeout to answer
   }
 
-  void heardUnknownReplica(long other, long nowNanos) {
+  void recordUnknownReplica(long other, long nowNanos) {
     if (other != unknownIncarnation) {
       unknownIncarnation = other;
       unknownPeerSinceNanos = nowNanos;
     }
-    unknownPeerHeardNanos = nowNanos;
+    unknownPeerLastSeenNanos = nowNanos;
   }
 
   /**
@@ -115,7 +115,7 @@ final class Progress {
   }
 
   CoreStatus.PeerStatus status(long nowNanos, boolean caughtUp) {
-    String name = differsAt == 0 ? state.name().toLowerCase(Locale.ROOT) : "differs";
+    String name = mismatchIndex == 0 ? state.name().toLowerCase(Locale.ROOT) : "differs";
     return new CoreStatus.PeerStatus(
         node,
         name,

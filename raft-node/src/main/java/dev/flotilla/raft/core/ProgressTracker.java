@@ -51,24 +51,25 @@ final class ProgressTracker {
   void update() {
     Membership effective = replica.memberships.effective();
     Membership committed = replica.memberships.at(replica.commitment.index());
-    TreeSet<Integer> wanted = new TreeSet<>(effective.all());
-    wanted.addAll(committed.all());
-    wanted.remove(replica.self);
-    List<Progress> updated = new ArrayList<>(wanted.size());
-    for (int node : wanted) {
+    TreeSet<Integer> nodes = new TreeSet<>(effective.all());
+    nodes.addAll(committed.all());
+    nodes.remove(replica.self);
+    List<Progress> updated = new ArrayList<>(nodes.size());
+    for (int node : nodes) {
       long registered = (effective.contains(node) ? effective : committed).incarnationOf(node);
-      Progress known = find(node);
-      boolean same = known != null && (registered == 0 || registered == known.incarnation);
-      updated.add(known != null && same ? known : fresh(node, registered));
+      Progress existing = find(node);
+      boolean sameIncarnation =
+          existing != null && (registered == 0 || registered == existing.incarnation);
+      updated.add(existing != null && sameIncarnation ? existing : newProgress(node, registered));
     }
     all = List.copyOf(updated);
   }
 
-  private Progress fresh(int node, long incarnation) {
+  private Progress newProgress(int node, long incarnation) {
     Progress progress =
         new Progress(
             node, incarnation, replica.log.lastIndex() + 1, replica.options, replica.nowNanos);
-    progress.inflights.setDistance(replica.distances.applyAsLong(node));
+    progress.inflights.setRoundTrip(replica.rttNanos.applyAsLong(node));
     // Until the follower replies, assume that it may lack any entry.
     progress.pinnedIndex = replica.log.base().index();
     return progress;
@@ -77,17 +78,17 @@ final class ProgressTracker {
   /**
    * Handles a message from an unregistered member. Resets its progress if the incarnation changed.
    */
-  void heardUnregistered(int node, long incarnation) {
-    Progress known = find(node);
-    if (known == null || incarnation == 0 || known.incarnation == incarnation) {
+  void onUnregisteredMessage(int node, long incarnation) {
+    Progress existing = find(node);
+    if (existing == null || incarnation == 0 || existing.incarnation == incarnation) {
       return;
     }
-    if (known.incarnation == 0) {
-      known.incarnation = incarnation;
+    if (existing.incarnation == 0) {
+      existing.incarnation = incarnation;
       return;
     }
     List<Progress> updated = new ArrayList<>(all);
-    updated.set(updated.indexOf(known), fresh(node, incarnation));
+    updated.set(updated.indexOf(existing), newProgress(node, incarnation));
     all = List.copyOf(updated);
   }
 

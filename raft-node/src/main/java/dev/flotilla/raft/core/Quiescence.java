@@ -21,7 +21,7 @@ final class Quiescence {
   private final HeartbeatRounds rounds;
 
   /** The end of the pause, or {@link Progress#NEVER} if heartbeats are not paused. */
-  private long untilNanos = Progress.NEVER;
+  private long pausedUntilNanos = Progress.NEVER;
 
   /** On a leader, whether there has been any work since the last regular heartbeat. */
   private boolean active = true;
@@ -36,17 +36,17 @@ final class Quiescence {
   }
 
   boolean isPaused() {
-    return replica.nowNanos < untilNanos;
+    return replica.nowNanos < pausedUntilNanos;
   }
 
   void wake() {
     active = true;
     announcedRound = HeartbeatRounds.NO_ROUND;
-    untilNanos = Progress.NEVER;
+    pausedUntilNanos = Progress.NEVER;
   }
 
   /** Called after every input. Starts a follower's pause, or ends a pause when work arrives. */
-  void after(Input input) {
+  void afterInput(Input input) {
     if (replica.isLeader()) {
       if (isWork(input)) {
         wake();
@@ -61,7 +61,7 @@ final class Quiescence {
           message instanceof Message.Heartbeat heartbeat
               && heartbeat.quiesce()
               && heartbeat.term() == replica.term();
-      untilNanos = announced ? replica.nowNanos + pauseNanos() : Progress.NEVER;
+      pausedUntilNanos = announced ? replica.nowNanos + pauseNanos() : Progress.NEVER;
     } else if (replica.leader == 0
         || (input instanceof Input.PeerUnreachable(int peer, _) && peer == replica.leader)) {
       wake();
@@ -82,10 +82,10 @@ final class Quiescence {
    *
    * @param settled whether no membership change or leadership transfer is in progress
    */
-  boolean replacesHeartbeat(boolean settled) {
+  boolean tryQuiesce(boolean settled) {
     boolean idle = replica.options.quiesce() && !active && settled && allAreUpToDate();
     active = false;
-    untilNanos = Progress.NEVER;
+    pausedUntilNanos = Progress.NEVER;
     if (!idle) {
       announcedRound = HeartbeatRounds.NO_ROUND;
     } else if (announcedRound == HeartbeatRounds.NO_ROUND) {
@@ -95,7 +95,7 @@ final class Quiescence {
       rounds.send(true);
     } else {
       // All pauses of a node end together, so that their heartbeats share a message.
-      untilNanos = (Math.floorDiv(replica.nowNanos, pauseNanos()) + 1) * pauseNanos();
+      pausedUntilNanos = (Math.floorDiv(replica.nowNanos, pauseNanos()) + 1) * pauseNanos();
       announcedRound = HeartbeatRounds.NO_ROUND;
     }
     return idle;
@@ -105,15 +105,15 @@ final class Quiescence {
     long last = replica.log.lastIndex();
     return replica.commitment.index() == last
         && replica.memberships.effective().learners().isEmpty()
-        && replica.nowNanos < silentNanos()
+        && replica.nowNanos < contactDeadlineNanos()
         && followers.all().stream().allMatch(each -> each.matchIndex == last);
   }
 
   /** Returns when the leader's next regular heartbeat is due. */
   long nextHeartbeatNanos() {
-    return untilNanos == Progress.NEVER
+    return pausedUntilNanos == Progress.NEVER
         ? rounds.nextHeartbeatNanos()
-        : Math.max(rounds.nextHeartbeatNanos(), Math.min(untilNanos, silentNanos()));
+        : Math.max(rounds.nextHeartbeatNanos(), Math.min(pausedUntilNanos, contactDeadlineNanos()));
   }
 
   /**
@@ -121,7 +121,7 @@ final class Quiescence {
    * interval is shorter than an election timeout, or else the leader would mistake its own idle
    * time for a process pause (hazard H28).
    */
-  private long silentNanos() {
+  private long contactDeadlineNanos() {
     long oldest = replica.nowNanos;
     for (Progress progress : followers.all()) {
       oldest = Math.min(oldest, progress.lastContactNanos);

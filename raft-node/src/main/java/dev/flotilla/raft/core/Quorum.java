@@ -20,8 +20,8 @@ final class Quorum {
   private final long[] scratch;
 
   Quorum(Membership membership) {
-    incoming = ascending(membership.voters());
-    outgoing = ascending(membership.outgoingVoters());
+    incoming = toSortedArray(membership.voters());
+    outgoing = toSortedArray(membership.outgoingVoters());
     scratch = new long[Math.max(incoming.length, outgoing.length)];
     if (incoming.length == 0 && !membership.isEmpty()) {
       throw new IllegalArgumentException("a membership needs at least one voter: " + membership);
@@ -33,37 +33,37 @@ final class Quorum {
    * stored on a quorum; given contact times, the time since which a quorum has responded; given
    * heartbeat round numbers, the last round that a quorum has acknowledged.
    */
-  long reached(IntToLongFunction valueOf) {
-    long value = reachedBy(incoming, valueOf);
-    return outgoing.length == 0 ? value : Math.min(value, reachedBy(outgoing, valueOf));
+  long quorumValue(IntToLongFunction valueOf) {
+    long value = majorityValue(incoming, valueOf);
+    return outgoing.length == 0 ? value : Math.min(value, majorityValue(outgoing, valueOf));
   }
 
-  boolean holds(IntPredicate yes) {
-    return majorityOf(incoming, yes) && (outgoing.length == 0 || majorityOf(outgoing, yes));
+  boolean isSatisfiedBy(IntPredicate agrees) {
+    return majorityOf(incoming, agrees) && (outgoing.length == 0 || majorityOf(outgoing, agrees));
   }
 
   /**
    * Returns whether a vote is lost, because the refusals leave no majority in one of the voter
    * sets.
    */
-  boolean cannotHold(IntPredicate no) {
-    return blockedIn(incoming, no) || (outgoing.length != 0 && blockedIn(outgoing, no));
+  boolean isBlockedBy(IntPredicate refuses) {
+    return blockedIn(incoming, refuses) || (outgoing.length != 0 && blockedIn(outgoing, refuses));
   }
 
   /** Returns whether all voters agree, as the first election of a group requires. */
-  boolean allMatch(IntPredicate yes) {
-    return count(incoming, yes) == incoming.length && count(outgoing, yes) == outgoing.length;
+  boolean allMatch(IntPredicate agrees) {
+    return count(incoming, agrees) == incoming.length && count(outgoing, agrees) == outgoing.length;
   }
 
-  boolean anyMatch(IntPredicate no) {
-    return count(incoming, no) > 0 || count(outgoing, no) > 0;
+  boolean anyMatch(IntPredicate refuses) {
+    return count(incoming, refuses) > 0 || count(outgoing, refuses) > 0;
   }
 
-  boolean isAlone(int node) {
-    return holds(voter -> voter == node);
+  boolean isSoleVoter(int node) {
+    return isSatisfiedBy(voter -> voter == node);
   }
 
-  private long reachedBy(int[] voters, IntToLongFunction valueOf) {
+  private long majorityValue(int[] voters, IntToLongFunction valueOf) {
     int count = voters.length;
     if (count == 0) {
       return Long.MIN_VALUE;
@@ -75,12 +75,12 @@ final class Quorum {
     return scratch[(count - 1) / 2]; // count/2 + 1 voters have this value or more
   }
 
-  private static boolean majorityOf(int[] voters, IntPredicate yes) {
-    return count(voters, yes) > voters.length / 2;
+  private static boolean majorityOf(int[] voters, IntPredicate agrees) {
+    return count(voters, agrees) > voters.length / 2;
   }
 
-  private static boolean blockedIn(int[] voters, IntPredicate no) {
-    return voters.length - count(voters, no) <= voters.length / 2;
+  private static boolean blockedIn(int[] voters, IntPredicate refuses) {
+    return voters.length - count(voters, refuses) <= voters.length / 2;
   }
 
   private static int count(int[] voters, IntPredicate test) {
@@ -93,7 +93,7 @@ final class Quorum {
     return count;
   }
 
-  private static int[] ascending(Set<Integer> nodes) {
+  private static int[] toSortedArray(Set<Integer> nodes) {
     return nodes.stream().mapToInt(Integer::intValue).sorted().toArray();
   }
 }

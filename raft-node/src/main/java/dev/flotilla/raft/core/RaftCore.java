@@ -32,18 +32,18 @@ public final class RaftCore {
   /**
    * A replica as recovered from its disk. Everything is synced, including the log's tail.
    *
-   * @param applied the index that the state machine's durable state covers. If the log's base is
+   * @param onApplied the index that the state machine's durable state covers. If the log's base is
    *     higher, the snapshot at the base must be installed before any entry is applied
    */
   public record Recovered(
-      HardState hardState, LogReader log, long applied, ReplicaIdentity identity) {}
+      HardState hardState, LogReader log, long onApplied, ReplicaIdentity identity) {}
 
   final ReplicaState replica;
   private final Roles roles;
   private final ProgressTracker followers;
   private final HeartbeatRounds rounds;
   private final Quiescence quiescence;
-  private final ReplicationPlan snapshots;
+  private final ReplicationPlan plan;
   private final Replication replication;
   private final LeadershipTransfer transfer;
   private final ReadIndex reads;
@@ -64,7 +64,7 @@ public final class RaftCore {
   private boolean stopped;
 
   /**
-   * Creates the replica; {@code distances} gives round-trip times to nodes in other sites.
+   * Creates the replica; {@code rttNanos} gives round-trip times to nodes in other sites.
    *
    * @throws IllegalStateException if the recovered state is inconsistent: the replica may have lost
    *     a vote or an acknowledged entry, and must neither vote nor serve
@@ -74,29 +74,29 @@ public final class RaftCore {
       int self,
       RaftOptions options,
       RandomGenerator random,
-      IntToLongFunction distances,
+      IntToLongFunction rttNanos,
       Recovered recovered,
       long nowNanos) {
     EntryLog log = new EntryLog(recovered.log(), options.maxCachedBytes());
     MembershipHistory memberships = MembershipHistory.recover(recovered.log(), log);
-    if (recovered.applied() > log.lastIndex()) {
+    if (recovered.onApplied() > log.lastIndex()) {
       throw new IllegalStateException(
           "the state machine covers %s but the log ends at %s: a part of the log is missing"
-              .formatted(recovered.applied(), log.lastIndex()));
+              .formatted(recovered.onApplied(), log.lastIndex()));
     }
     if (recovered.hardState().term() < log.lastTerm()) {
       throw new IllegalStateException(
           "the log ends in term %s but the last term remembered is %s"
               .formatted(log.lastTerm(), recovered.hardState().term()));
     }
-    Commitment commitment = new Commitment(Math.max(log.base().index(), recovered.applied()));
+    Commitment commitment = new Commitment(Math.max(log.base().index(), recovered.onApplied()));
     replica =
         new ReplicaState(
             self,
             recovered.identity(),
             options,
             random,
-            distances,
+            rttNanos,
             new VoteState(recovered.hardState()),
             log,
             memberships,
@@ -106,8 +106,8 @@ public final class RaftCore {
     followers = new ProgressTracker(replica);
     rounds = new HeartbeatRounds(replica, followers);
     quiescence = new Quiescence(replica, followers, rounds);
-    snapshots = new ReplicationPlan(replica, followers);
-    replication = new Replication(replica, followers, rounds, snapshots);
+    plan = new ReplicationPlan(replica, followers);
+    replication = new Replication(replica, followers, rounds, plan);
     transfer = new LeadershipTransfer(replica, followers);
     reads = new ReadIndex(replica, rounds, transfer);
     election = new Election(replica, roles);
@@ -137,7 +137,7 @@ public final class RaftCore {
     deadlineKnown = false;
     detectPause();
     handle(input);
-    quiescence.after(input);
+    quiescence.afterInput(input);
     replica.out.persistHardState();
     replica.commitment.announce(replica.log, replica.out);
     refreshPassiveRole();
@@ -168,9 +168,9 @@ public final class RaftCore {
       case Input.TransferLeadership(int target) -> transfer.start(target);
       case Input.ChangeMembership change -> configChange.change(change);
       case Input.HardStateDurable(HardState hardState) -> election.onHardStateDurable(hardState);
-      case Input.LogDurable(long index, long term) -> logDurable(index, term);
-      case Input.Applied(long index) -> applied(index);
-      case Input.Compact compact -> snapshots.compact(compact);
+      case Input.LogDurable(long index, long term) -> onLogDurable(index, term);
+      case Input.Applied(long index) -> onApplied(index);
+      case Input.Compact compact -> plan.compact(compact);
       case Input.SnapshotReceived received -> snapshotReceived(received);
       case Input.SnapshotSent sent -> snapshotSent(sent);
       case Input.PeerUnreachable(int peer, boolean defer) -> peerUnreachable(peer, defer);
@@ -192,11 +192,11 @@ public final class RaftCore {
       return;
     }
     rounds.scheduleNextHeartbeat();
-    if (!quiescence.replacesHeartbeat(configChange.isSettled() && !transfer.isInProgress())) {
+    if (!quiescence.tryQuiesce(configChange.isSettled() && !transfer.isInProgress())) {
       reads.startRound();
     }
     transfer.onHeartbeat();
-    snapshots.compactNow();
+    plan.compactNow();
     reconciler.advance();
   }
 
@@ -206,14 +206,14 @@ public final class RaftCore {
       refusal = Refusal.NOT_LEADER;
     } else if (transfer.isInProgress()) {
       refusal = Refusal.TRANSFERRING;
-    } else if (!replication.hasRoomFor(input.payload())) {
+    } else if (!replication.hasCapacityFor(input.payload())) {
       refusal = Refusal.OVERLOADED;
     }
     if (refusal != null) {
       replica.out.emit(new Effect.ProposalRefused(input.proposalId(), refusal));
       return;
     }
-    Entry entry = replication.append(EntryKind.COMMAND, input.stampMillis(), input.payload());
+    Entry entry = replication.append(EntryKind.COMMAND, input.timestampMillis(), input.payload());
     replica.out.emit(new Effect.ProposalAccepted(input.proposalId(), entry.index(), entry.term()));
     replication.broadcast();
   }
@@ -226,15 +226,15 @@ public final class RaftCore {
     }
   }
 
-  private void logDurable(long index, long term) {
-    if (replica.log.madeDurable(index, term) && replica.isLeader()) {
+  private void onLogDurable(long index, long term) {
+    if (replica.log.markDurable(index, term) && replica.isLeader()) {
       commit();
     }
   }
 
-  private void applied(long index) {
-    replica.commitment.applied(index);
-    replica.log.release(index, followers.all());
+  private void onApplied(long index) {
+    replica.commitment.onApplied(index);
+    replica.log.evictApplied(index, followers.all());
   }
 
   private void commit() {
@@ -248,7 +248,7 @@ public final class RaftCore {
   }
 
   private void snapshotReceived(Input.SnapshotReceived received) {
-    if (replica.isOutsider(received.from()) && replica.leader != received.from()) {
+    if (replica.isNonMember(received.from()) && replica.leader != received.from()) {
       return;
     }
     if (received.term() > replica.term()) {
@@ -263,16 +263,16 @@ public final class RaftCore {
   private void snapshotSent(Input.SnapshotSent sent) {
     Progress progress = followers.find(sent.peer());
     if (progress != null) {
-      snapshots.sent(progress, sent.success(), sent.index(), rounds.current());
+      plan.onSnapshotSent(progress, sent.success(), sent.index(), rounds.current());
     }
   }
 
   private void peerAlive(int peer) {
     Progress progress = followers.find(peer);
     if (quiescence.isPaused() && progress != null) {
-      rounds.heardFrom(progress);
+      rounds.recordContact(progress);
     } else if (quiescence.isPaused() && peer == replica.leader) {
-      election.heardFromLeader();
+      election.onLeaderContact();
     }
   }
 
@@ -305,7 +305,7 @@ public final class RaftCore {
       case VoteRequest request -> {
         if (request.term() > replica.term()) {
           if (election.ignores(request)
-              || (replica.isOutsider(request.from()) && election.hasLiveLeader())) {
+              || (replica.isNonMember(request.from()) && election.hasLiveLeader())) {
             return;
           }
           roles.toFollower(request.term(), 0);
@@ -368,7 +368,7 @@ public final class RaftCore {
   /** Checks the term of a leader's message; {@code known} is whether the sender is a member. */
   private boolean admitsFromLeader(Message message, boolean known) {
     if (message.term() < replica.term()) {
-      follower.answerStaleLeader(message);
+      follower.replyToStaleLeader(message);
       return false;
     }
     if (!known && replica.leader != message.from() && election.hasLiveLeader()) {
@@ -410,8 +410,8 @@ public final class RaftCore {
     if (progress == null) {
       return;
     }
-    rounds.answered(progress, reply.round());
-    replication.onRoundAnswered(progress, reply.round());
+    rounds.onReply(progress, reply.round());
+    replication.onRoundAcked(progress, reply.round());
     reads.serveConfirmed();
     continueReplication(progress);
   }
@@ -440,36 +440,36 @@ public final class RaftCore {
       boolean led = replica.isLeader();
       if (term > replica.term()) {
         replica.voteState.advanceTo(term);
-        election.newTerm();
+        election.onNewTerm();
       }
       replica.role = passiveRole();
       replica.leader = leader;
       quiescence.wake();
-      election.campaignEnded();
+      election.endCampaign();
       if (led) {
         // From here on no message of the old term is sent (hazard H16).
         reads.refuseAll(Refusal.NOT_LEADER);
-        transfer.leadershipLost();
+        transfer.onLeadershipLost();
         followers.stop();
-        election.leadershipLost();
+        election.onLeadershipLost();
       }
       if (leader != 0) {
-        transfer.leaderKnown(leader);
+        transfer.onLeaderKnown(leader);
       }
     }
 
     @Override
     public void toPreCandidate() {
-      election.campaignEnded();
+      election.endCampaign();
       replica.role = Role.PRE_CANDIDATE;
       replica.leader = 0; // or this replica would refuse others' pre-votes (hazard H15)
     }
 
     @Override
     public void toCandidate() {
-      election.campaignEnded();
+      election.endCampaign();
       replica.voteState.advanceTo(replica.term() + 1);
-      election.newTerm();
+      election.onNewTerm();
       replica.voteState.voteFor(replica.self);
       replica.role = Role.CANDIDATE;
       replica.leader = 0;
@@ -477,7 +477,7 @@ public final class RaftCore {
 
     @Override
     public void toLeader() {
-      election.campaignEnded();
+      election.endCampaign();
       replica.role = Role.LEADER;
       replica.leader = replica.self;
       followers.start();
@@ -485,7 +485,7 @@ public final class RaftCore {
       configChange.start();
       reconciler.start();
       replication.start();
-      transfer.leaderKnown(replica.self);
+      transfer.onLeaderKnown(replica.self);
     }
   }
 
@@ -549,12 +549,12 @@ public final class RaftCore {
 
   /** Returns whether the log lists this incarnation of the node as a member. */
   public boolean knows(int node, long incarnation) {
-    return replica.knows(node, incarnation);
+    return replica.isKnownMember(node, incarnation);
   }
 
   /** Returns the largest value that a quorum of the latest membership has reached. */
   public long reachedByQuorum(IntToLongFunction valueOf) {
-    return replica.quorum().reached(valueOf);
+    return replica.quorum().quorumValue(valueOf);
   }
 
   public CoreStatus status(long nowNanos) {
@@ -584,7 +584,7 @@ public final class RaftCore {
         membershipIndex <= replica.commitment.index() && !replica.memberships.effective().isJoint(),
         replica.membershipStatus(),
         replica.identity.incarnation(),
-        staleReplicas.ignored(),
+        staleReplicas.ignoredCount(),
         peers,
         election.campaigns(),
         transfer.isInProgress());

@@ -65,7 +65,7 @@ public record RaftOptions(
     }
   }
 
-  public RaftOptions withQuiesce(boolean wanted) {
+  public RaftOptions withQuiesce(boolean enabled) {
     return new RaftOptions(
         heartbeatNanos,
         electionTimeoutMinNanos,
@@ -79,7 +79,7 @@ public record RaftOptions(
         transferTimeoutNanos,
         leaseReads,
         leaseMarginNanos,
-        wanted);
+        enabled);
   }
 
   /**

@@ -20,7 +20,7 @@ final class ReadIndex {
    * The maximum number of rounds in flight for reads. More concurrent rounds would add messages
    * without making reads faster.
    */
-  private static final int MAX_ROUNDS_AWAITED = 4;
+  private static final int MAX_ROUNDS_IN_FLIGHT = 4;
 
   private static final int MAX_PENDING = 65_536;
 
@@ -48,12 +48,12 @@ final class ReadIndex {
    * The batches whose rounds are in flight, oldest first. Each round was sent after the last read
    * of its batch arrived.
    */
-  private final ArrayDeque<Batch> awaited = new ArrayDeque<>();
+  private final ArrayDeque<Batch> inFlight = new ArrayDeque<>();
 
   /** Reads that wait for the next round. */
-  private Batch gathering = new Batch();
+  private Batch nextBatch = new Batch();
 
-  /** The number of reads in {@code gathering} and {@code awaited}. */
+  /** The number of reads in {@code nextBatch} and {@code inFlight}. */
   private int pending;
 
   ReadIndex(ReplicaState replica, HeartbeatRounds rounds, LeadershipTransfer transfer) {
@@ -71,15 +71,15 @@ final class ReadIndex {
       refuse(readId, Refusal.OVERLOADED);
       return;
     }
-    boolean current = replica.committedInTerm();
-    if (lease && current && hasLease()) {
+    boolean committedInTerm = replica.committedInTerm();
+    if (lease && committedInTerm && hasLease()) {
       replica.out.emit(
           new Effect.ReadReady(readId, replica.commitment.index(), rounds.leaseEndNanos()));
       return;
     }
-    gathering.add(readId);
+    nextBatch.add(readId);
     pending++;
-    if (current && awaited.size() < MAX_ROUNDS_AWAITED) {
+    if (committedInTerm && inFlight.size() < MAX_ROUNDS_IN_FLIGHT) {
       startRound();
     }
   }
@@ -104,45 +104,45 @@ final class ReadIndex {
    */
   void startRound() {
     rounds.send(false);
-    if (gathering.count > 0 && replica.committedInTerm()) {
-      gathering.round = rounds.current();
-      gathering.index = replica.commitment.index(); // not below its value when the reads arrived
-      awaited.add(gathering);
-      gathering = new Batch();
+    if (nextBatch.count > 0 && replica.committedInTerm()) {
+      nextBatch.round = rounds.current();
+      nextBatch.index = replica.commitment.index(); // not below its value when the reads arrived
+      inFlight.add(nextBatch);
+      nextBatch = new Batch();
     }
     serveConfirmed();
   }
 
   /** Starts a round for the reads that were waiting for the first commit of the term. */
   void onCommit() {
-    if (gathering.count > 0 && awaited.isEmpty() && replica.committedInTerm()) {
+    if (nextBatch.count > 0 && inFlight.isEmpty() && replica.committedInTerm()) {
       startRound();
     }
   }
 
   void serveConfirmed() {
-    long confirmed = awaited.isEmpty() ? 0 : rounds.confirmed();
+    long confirmed = inFlight.isEmpty() ? 0 : rounds.confirmedRound();
     boolean served = false;
-    while (!awaited.isEmpty() && awaited.getFirst().round <= confirmed) {
-      Batch batch = awaited.removeFirst();
+    while (!inFlight.isEmpty() && inFlight.getFirst().round <= confirmed) {
+      Batch batch = inFlight.removeFirst();
       pending -= batch.count;
       served = true;
       for (int i = 0; i < batch.count; i++) {
         replica.out.emit(new Effect.ReadReady(batch.readIds[i], batch.index, Long.MAX_VALUE));
       }
     }
-    if (served && gathering.count > 0) {
+    if (served && nextBatch.count > 0) {
       startRound();
     }
   }
 
   void refuseAll(Refusal reason) {
-    for (Batch batch : awaited) {
+    for (Batch batch : inFlight) {
       refuseBatch(batch, reason);
     }
-    awaited.clear();
-    refuseBatch(gathering, reason);
-    gathering = new Batch();
+    inFlight.clear();
+    refuseBatch(nextBatch, reason);
+    nextBatch = new Batch();
     pending = 0;
   }
 

@@ -21,7 +21,7 @@ final class ReplicaState {
    * Maps a node id to the round-trip time if the node is in another data centre, and otherwise to
    * 0. Safety never depends on these values.
    */
-  final IntToLongFunction distances;
+  final IntToLongFunction rttNanos;
 
   final VoteState voteState;
   final EntryLog log;
@@ -52,7 +52,7 @@ final class ReplicaState {
       ReplicaIdentity identity,
       RaftOptions options,
       RandomGenerator random,
-      IntToLongFunction distances,
+      IntToLongFunction rttNanos,
       VoteState voteState,
       EntryLog log,
       MembershipHistory memberships,
@@ -62,7 +62,7 @@ final class ReplicaState {
     this.identity = identity;
     this.options = options;
     this.random = random;
-    this.distances = distances;
+    this.rttNanos = rttNanos;
     this.voteState = voteState;
     this.log = log;
     this.memberships = memberships;
@@ -168,12 +168,12 @@ final class ReplicaState {
    * Returns whether the node is not a member according to our log; it may have joined since. False
    * if this replica has no membership yet.
    */
-  boolean isOutsider(int node) {
+  boolean isNonMember(int node) {
     return !memberships.effective().isEmpty() && !isMember(node);
   }
 
   /** Returns whether the log lists this incarnation of the node as a member. */
-  boolean knows(int node, long incarnation) {
+  boolean isKnownMember(int node, long incarnation) {
     return isMember(node) && acceptsIncarnation(node, incarnation);
   }
 
@@ -205,8 +205,9 @@ final class ReplicaState {
       return MembershipStatus.JOINING;
     }
     Membership membership = memberships.lastContaining(self, commitment.index());
-    boolean gone = !effective.contains(self) && memberships.effectiveIndex() <= commitment.index();
-    if (membership == null || gone || isRemovalReported()) {
+    boolean removalCommitted =
+        !effective.contains(self) && memberships.effectiveIndex() <= commitment.index();
+    if (membership == null || removalCommitted || isRemovalReported()) {
       return MembershipStatus.REMOVED;
     }
     long registered = membership.incarnationOf(self);

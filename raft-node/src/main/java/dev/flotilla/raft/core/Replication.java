@@ -15,12 +15,12 @@ import java.util.function.IntToLongFunction;
  * first entry.
  */
 final class Replication {
-  private static final byte[] NOTHING = new byte[0];
+  private static final byte[] EMPTY_PAYLOAD = new byte[0];
 
   private final ReplicaState replica;
   private final ProgressTracker followers;
   private final HeartbeatRounds rounds;
-  private final ReplicationPlan snapshots;
+  private final ReplicationPlan plan;
   private final UncommittedBytes uncommitted = new UncommittedBytes();
   private final IntToLongFunction matchIndexOf;
 
@@ -28,11 +28,11 @@ final class Replication {
       ReplicaState replica,
       ProgressTracker followers,
       HeartbeatRounds rounds,
-      ReplicationPlan snapshots) {
+      ReplicationPlan plan) {
     this.replica = replica;
     this.followers = followers;
     this.rounds = rounds;
-    this.snapshots = snapshots;
+    this.plan = plan;
     this.matchIndexOf = followers::matchIndexOf;
   }
 
@@ -42,7 +42,7 @@ final class Replication {
    */
   void start() {
     uncommitted.reset(replica.log.lastIndex() + 1);
-    append(EntryKind.NOOP, 0, NOTHING);
+    append(EntryKind.NOOP, 0, EMPTY_PAYLOAD);
     broadcast();
   }
 
@@ -50,18 +50,18 @@ final class Replication {
    * Returns whether a payload fits within the limit on uncommitted bytes. If nothing is
    * uncommitted, a payload of any size fits.
    */
-  boolean hasRoomFor(byte[] payload) {
+  boolean hasCapacityFor(byte[] payload) {
     return uncommitted.total() == 0
         || uncommitted.total() + Entry.OVERHEAD_BYTES + payload.length
             <= replica.options.maxUncommittedBytes();
   }
 
   /** Appends an entry to the leader's log; {@link #broadcast()} sends it. */
-  Entry append(EntryKind kind, long stampMillis, byte[] payload) {
+  Entry append(EntryKind kind, long timestampMillis, byte[] payload) {
     Entry entry =
-        new Entry(replica.log.lastIndex() + 1, replica.term(), kind, stampMillis, payload);
+        new Entry(replica.log.lastIndex() + 1, replica.term(), kind, timestampMillis, payload);
     replica.log.append(entry);
-    uncommitted.appended(entry.sizeBytes());
+    uncommitted.onAppended(entry.sizeBytes());
     replica.out.emit(new Effect.Append(List.of(entry)));
     return entry;
   }
@@ -84,7 +84,7 @@ final class Replication {
           return;
         }
         case SNAPSHOT -> {
-          snapshots.begin(progress);
+          plan.beginSnapshot(progress);
           return;
         }
         case APPEND -> sendAppend(progress);
@@ -95,7 +95,7 @@ final class Replication {
   private void sendAppend(Progress progress) {
     long next = progress.nextIndex;
     long last = replica.log.lastIndex();
-    long maxBytes = Math.min(replica.options.maxAppendBytes(), progress.inflights.room());
+    long maxBytes = Math.min(replica.options.maxAppendBytes(), progress.inflights.availableBytes());
     List<Entry> entries = next > last ? List.of() : replica.log.slice(next, last, maxBytes);
     replica.out.sendNow(
         new AppendEntries(
@@ -116,12 +116,12 @@ final class Replication {
       bytes += entries.get(i).sizeBytes();
     }
     progress.nextIndex = next + entries.size();
-    progress.inflights.sent(progress.nextIndex - 1, bytes, rounds.current(), replica.nowNanos);
+    progress.inflights.add(progress.nextIndex - 1, bytes, rounds.current(), replica.nowNanos);
   }
 
   /** Handles a reply of the current term; the caller has dropped older ones (hazard H18). */
   void onAppendEntriesReply(Progress progress, AppendEntriesReply reply) {
-    rounds.heardFrom(progress);
+    rounds.recordContact(progress);
     if (reply.success()) {
       onSuccess(progress, reply.matchIndex());
     } else {
@@ -132,17 +132,17 @@ final class Replication {
   private void onSuccess(Progress progress, long matchIndex) {
     if (matchIndex > replica.log.lastIndex()) {
       // The follower has entries this leader never created. The next append detects the mismatch.
-      if (progress.differsAt == 0) {
-        progress.differsAt = matchIndex;
+      if (progress.mismatchIndex == 0) {
+        progress.mismatchIndex = matchIndex;
         replica.out.emit(new Effect.LogDiffers(progress.node, matchIndex));
       }
       return;
     }
-    progress.differsAt = 0;
+    progress.mismatchIndex = 0;
     // Within a term a follower's log never shrinks, so a delayed or duplicate reply is still true.
     progress.matchIndex = Math.max(progress.matchIndex, matchIndex);
     progress.nextIndex = Math.max(progress.nextIndex, progress.matchIndex + 1);
-    snapshots.matched(progress);
+    plan.onMatched(progress);
     switch (progress.state) {
       case PROBE -> progress.toReplicate();
       case SNAPSHOT -> {
@@ -150,16 +150,17 @@ final class Replication {
           progress.toReplicate(); // the snapshot is installed, or was not needed
         }
       }
-      case REPLICATE -> progress.inflights.acknowledged(progress.matchIndex, replica.nowNanos);
+      case REPLICATE -> progress.inflights.acknowledge(progress.matchIndex, replica.nowNanos);
     }
   }
 
   private void onRefusal(Progress progress, AppendEntriesReply reply) {
-    long refused = reply.rejectedPrevIndex();
+    long rejectedIndex = reply.rejectedPrevIndex();
     boolean stale =
         switch (progress.state) {
-          case PROBE -> refused != progress.nextIndex - 1;
-          case REPLICATE -> refused <= progress.matchIndex || refused >= progress.nextIndex;
+          case PROBE -> rejectedIndex != progress.nextIndex - 1;
+          case REPLICATE ->
+              rejectedIndex <= progress.matchIndex || rejectedIndex >= progress.nextIndex;
           case SNAPSHOT -> true;
         };
     if (stale) {
@@ -167,16 +168,16 @@ final class Replication {
     }
     // The hint skips the follower's entries that cannot match. Skip such entries of the leader's
     // log too (hazard H24).
-    long agree =
+    long possibleMatch =
         Math.min(reply.hintIndex(), replica.log.lastNotAbove(reply.hintIndex(), reply.hintTerm()));
-    progress.toProbe(Math.min(refused, agree + 1));
+    progress.toProbe(Math.min(rejectedIndex, possibleMatch + 1));
   }
 
   /**
    * Detects lost messages. Replies arrive in order, so an append that is still unacknowledged when
    * a later round is acknowledged was lost.
    */
-  void onRoundAnswered(Progress progress, long round) {
+  void onRoundAcked(Progress progress, long round) {
     switch (progress.state) {
       case PROBE -> {
         if (progress.paused && progress.pausedRound < round) {
@@ -221,12 +222,13 @@ final class Replication {
    * </pre>
    */
   boolean commitByQuorum() {
-    long stored = replica.quorum().reached(matchIndexOf);
-    if (stored <= replica.commitment.index() || replica.log.termAt(stored) != replica.term()) {
+    long quorumIndex = replica.quorum().quorumValue(matchIndexOf);
+    if (quorumIndex <= replica.commitment.index()
+        || replica.log.termAt(quorumIndex) != replica.term()) {
       return false;
     }
-    replica.commitment.advanceTo(stored, replica.log);
-    uncommitted.committed(stored);
+    replica.commitment.advanceTo(quorumIndex, replica.log);
+    uncommitted.onCommitted(quorumIndex);
     return true;
   }
 }

@@ -30,7 +30,7 @@ final class ReplicationPlan {
   private final ProgressTracker followers;
 
   /** The highest index up to which the state machine has requested compaction. */
-  private long wantedIndex;
+  private long requestedIndex;
 
   /**
    * The expected duration of a snapshot transfer. This field and the next two are copied from the
@@ -38,8 +38,8 @@ final class ReplicationPlan {
    */
   private long transferNanos;
 
-  private boolean hasRoom;
-  private boolean isLarge;
+  private boolean hasSpace;
+  private boolean isStateLarge;
 
   ReplicationPlan(ReplicaState replica, ProgressTracker followers) {
     this.replica = replica;
@@ -60,14 +60,14 @@ final class ReplicationPlan {
     return progress.nextIndex > lastIndex || progress.inflights.isFull() ? Next.WAIT : Next.APPEND;
   }
 
-  void begin(Progress progress) {
+  void beginSnapshot(Progress progress) {
     progress.toSnapshot();
     progress.pinnedIndex = replica.log.base().index();
     progress.pinnedUntilNanos = replica.nowNanos + PIN_NANOS;
     replica.out.emit(new Effect.SnapshotNeeded(progress.node));
   }
 
-  void sent(Progress progress, boolean success, long index, long round) {
+  void onSnapshotSent(Progress progress, boolean success, long index, long round) {
     if (progress.state != Progress.State.SNAPSHOT) {
       return;
     }
@@ -88,7 +88,7 @@ final class ReplicationPlan {
     progress.pause(round);
   }
 
-  void matched(Progress progress) {
+  void onMatched(Progress progress) {
     if (progress.pinnedUntilNanos == Progress.NEVER) {
       return;
     }
@@ -103,9 +103,9 @@ final class ReplicationPlan {
    */
   void compact(Input.Compact request) {
     transferNanos = request.transferNanos();
-    hasRoom = request.hasRoom();
-    isLarge = request.isLarge();
-    wantedIndex = Math.max(wantedIndex, request.index());
+    hasSpace = request.hasSpace();
+    isStateLarge = request.isLarge();
+    requestedIndex = Math.max(requestedIndex, request.index());
     compactNow();
   }
 
@@ -113,19 +113,19 @@ final class ReplicationPlan {
    * Returns the index after which the follower needs entries, or {@link Long#MAX_VALUE} if it needs
    * a snapshot anyway.
    */
-  private long lacksAfter(Progress progress) {
+  private long retainAfterIndex(Progress progress) {
     long index = Math.max(progress.matchIndex, progress.pinnedIndex);
     return index < replica.log.base().index() ? Long.MAX_VALUE : index;
   }
 
   void compactNow() {
-    long index = Math.min(wantedIndex, replica.commitment.announcedIndex());
+    long index = Math.min(requestedIndex, replica.commitment.announcedIndex());
     for (Progress progress : followers.all()) {
       if (replica.nowNanos - transferNanos < progress.pinnedUntilNanos) {
         index = Math.min(index, progress.pinnedIndex);
       }
-      if (hasRoom && (isLarge || progress.inflights.isDistant())) {
-        index = Math.min(index, lacksAfter(progress));
+      if (hasSpace && (isStateLarge || progress.inflights.isDistant())) {
+        index = Math.min(index, retainAfterIndex(progress));
       }
     }
     if (index <= replica.log.base().index()) {

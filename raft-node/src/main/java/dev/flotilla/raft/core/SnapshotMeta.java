@@ -22,7 +22,7 @@ public record SnapshotMeta(long index, long term, int chain, Membership membersh
    * Returns the metadata for a new log that starts from an existing state, with a fresh checksum
    * chain.
    */
-  public static SnapshotMeta first(long index, long term, Membership membership) {
+  public static SnapshotMeta ofNewLog(long index, long term, Membership membership) {
     return new SnapshotMeta(index, term, LogChain.START, membership);
   }
 }

@@ -17,7 +17,7 @@ final class StaleReplicaFilter {
   private final TreeMap<Integer, Report> reported = new TreeMap<>();
 
   /** The number of messages from other incarnations since startup. */
-  private long ignored;
+  private long ignoredCount;
 
   StaleReplicaFilter(ReplicaState replica, ProgressTracker followers) {
     this.replica = replica;
@@ -29,23 +29,23 @@ final class StaleReplicaFilter {
     Progress progress = followers.find(node);
     if (!replica.acceptsIncarnation(node, incarnation)) {
       if (progress != null) {
-        progress.heardUnknownReplica(incarnation, replica.nowNanos);
+        progress.recordUnknownReplica(incarnation, replica.nowNanos);
       }
-      ignored++;
+      ignoredCount++;
       report(node, incarnation);
       return false;
     }
     if (progress != null) {
       progress.clearUnknownReplica();
       if (replica.memberships.effective().incarnationOf(node) == 0) {
-        followers.heardUnregistered(node, incarnation);
+        followers.onUnregisteredMessage(node, incarnation);
       }
     }
     return true;
   }
 
-  long ignored() {
-    return ignored;
+  long ignoredCount() {
+    return ignoredCount;
   }
 
   /**
@@ -63,7 +63,7 @@ final class StaleReplicaFilter {
       reported.put(node, new Report(incarnation, replica.nowNanos));
       Membership membership = replica.memberships.lastContaining(node, replica.commitment.index());
       long registered = membership == null ? 0 : membership.incarnationOf(node);
-      replica.out.emit(new Effect.UnknownPeerHeard(node, registered, incarnation));
+      replica.out.emit(new Effect.UnknownPeerSeen(node, registered, incarnation));
     }
   }
 }

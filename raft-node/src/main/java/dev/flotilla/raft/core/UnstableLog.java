@@ -54,10 +54,10 @@ final class UnstableLog {
 
   /**
    * Removes the oldest entries until the rest fits into {@code maxBytes}, but no entry above {@code
-   * durable}.
+   * maxIndex}.
    */
-  void evict(long maxBytes, long durable) {
-    while (bytes > maxBytes && size > 0 && first <= durable) {
+  void evict(long maxBytes, long maxIndex) {
+    while (bytes > maxBytes && size > 0 && first <= maxIndex) {
       dropFirst();
     }
   }
@@ -86,17 +86,17 @@ final class UnstableLog {
    * size as by {@link LogReader#read}.
    */
   List<Entry> slice(long from, long to, long maxBytes) {
-    Entry one = get(from);
+    Entry firstEntry = get(from);
     if (from == to) {
-      return List.of(one);
+      return List.of(firstEntry);
     }
     List<Entry> slice = new ArrayList<>((int) Math.min(to - from + 1, 64));
-    long taken = one.sizeBytes();
-    slice.add(one);
+    long sliceBytes = firstEntry.sizeBytes();
+    slice.add(firstEntry);
     for (long index = from + 1; index <= to; index++) {
       Entry next = get(index);
-      taken += next.sizeBytes();
-      if (taken > maxBytes) {
+      sliceBytes += next.sizeBytes();
+      if (sliceBytes > maxBytes) {
         break;
       }
       slice.add(next);

@@ -49,7 +49,7 @@ final class VoteState {
     return unwritten;
   }
 
-  HardState write() {
+  HardState takeUnwritten() {
     unwritten = false;
     return new HardState(term, vote);
   }

@@ -15,13 +15,13 @@ final class VoteTally {
   }
 
   private final Quorum quorum;
-  private final boolean all;
+  private final boolean requiresAllVoters;
   private final Set<Integer> granted = new HashSet<>();
   private final Set<Integer> refused = new HashSet<>();
 
-  VoteTally(Quorum quorum, boolean all) {
+  VoteTally(Quorum quorum, boolean requiresAllVoters) {
     this.quorum = quorum;
-    this.all = all;
+    this.requiresAllVoters = requiresAllVoters;
   }
 
   void record(int voter, boolean grant) {
@@ -34,15 +34,15 @@ final class VoteTally {
   }
 
   Outcome outcome() {
-    if (all) {
+    if (requiresAllVoters) {
       if (quorum.allMatch(granted::contains)) {
         return Outcome.WON;
       }
       return quorum.anyMatch(refused::contains) ? Outcome.LOST : Outcome.PENDING;
     }
-    if (quorum.holds(granted::contains)) {
+    if (quorum.isSatisfiedBy(granted::contains)) {
       return Outcome.WON;
     }
-    return quorum.cannotHold(refused::contains) ? Outcome.LOST : Outcome.PENDING;
+    return quorum.isBlockedBy(refused::contains) ? Outcome.LOST : Outcome.PENDING;
   }
 }

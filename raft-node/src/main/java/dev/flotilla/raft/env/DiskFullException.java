@@ -22,14 +22,14 @@ public final class DiskFullException extends IOException {
 
   /** Returns whether a full disk caused the failure. */
   public static boolean isCauseOf(Throwable failure) {
-    Throwable at = failure;
-    for (int i = 0; at != null && i < MAX_CAUSES; i++) {
-      if (at instanceof DiskFullException
-          || SystemError.NO_SPACE.isIn(at.getMessage())
-          || SystemError.QUOTA_EXCEEDED.isIn(at.getMessage())) {
+    Throwable cause = failure;
+    for (int i = 0; cause != null && i < MAX_CAUSES; i++) {
+      if (cause instanceof DiskFullException
+          || SystemError.NO_SPACE.isIn(cause.getMessage())
+          || SystemError.QUOTA_EXCEEDED.isIn(cause.getMessage())) {
         return true;
       }
-      at = at.getCause();
+      cause = cause.getCause();
     }
     return false;
   }

@@ -17,19 +17,19 @@ public final class FileTree {
    *
    * @throws IOException at the first file that cannot be deleted; the rest stays
    */
-  public static void delete(Path top) throws IOException {
-    if (!Files.exists(top, LinkOption.NOFOLLOW_LINKS)) {
+  public static void delete(Path root) throws IOException {
+    if (!Files.exists(root, LinkOption.NOFOLLOW_LINKS)) {
       return;
     }
-    if (Files.isDirectory(top, LinkOption.NOFOLLOW_LINKS)) {
-      try (DirectoryStream<Path> children = Files.newDirectoryStream(top)) {
+    if (Files.isDirectory(root, LinkOption.NOFOLLOW_LINKS)) {
+      try (DirectoryStream<Path> children = Files.newDirectoryStream(root)) {
         for (Path child : children) {
           delete(child);
         }
       } catch (DirectoryIteratorException e) {
-        throw new IOException("cannot list " + top, e);
+        throw new IOException("cannot list " + root, e);
       }
     }
-    Files.delete(top);
+    Files.delete(root);
   }
 }

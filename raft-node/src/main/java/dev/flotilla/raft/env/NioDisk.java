@@ -139,8 +139,8 @@ public final class NioDisk implements Disk {
   @Override
   public long totalBytes() {
     // Avoid FileStore, which reads the mount table on every lookup.
-    var folder = root.toFile();
-    return folder.getTotalSpace() - folder.getFreeSpace() + folder.getUsableSpace();
+    var dir = root.toFile();
+    return dir.getTotalSpace() - dir.getFreeSpace() + dir.getUsableSpace();
   }
 
   private Path resolveBelowRoot(String path) {
@@ -152,23 +152,25 @@ public final class NioDisk implements Disk {
 
   private static void createWithParents(Path directory) throws IOException {
     Deque<Path> missing = new ArrayDeque<>();
-    for (Path at = directory; at != null && !Files.isDirectory(at); at = at.getParent()) {
+    for (Path ancestor = directory;
+        ancestor != null && !Files.isDirectory(ancestor);
+        ancestor = ancestor.getParent()) {
       // Check again, because another thread may have created the directory meanwhile.
-      if (Files.exists(at) && !Files.isDirectory(at)) {
-        throw new FileAlreadyExistsException(at + " is a file, not a folder");
+      if (Files.exists(ancestor) && !Files.isDirectory(ancestor)) {
+        throw new FileAlreadyExistsException(ancestor + " is a file, not a folder");
       }
-      missing.push(at);
+      missing.push(ancestor);
     }
-    for (Path folder : missing) {
+    for (Path dir : missing) {
       try {
-        Files.createDirectory(folder);
+        Files.createDirectory(dir);
       } catch (FileAlreadyExistsException e) {
         // Another node of this process may have created the common parent meanwhile.
-        if (!Files.isDirectory(folder)) {
+        if (!Files.isDirectory(dir)) {
           throw e;
         }
       }
-      Path parent = folder.getParent();
+      Path parent = dir.getParent();
       if (parent != null) {
         force(parent);
       }

@@ -37,7 +37,8 @@ public final class NodeIdentityFile {
    * The suffix of the first line, addressed to operators. When release 0.1 refuses a directory, it
    * quotes that line and advises moving the directory away.
    */
-  private static final String NOTE = " (of a newer Flotilla: keep this folder, and start that one)";
+  private static final String DOWNGRADE_NOTE =
+      " (of a newer Flotilla: keep this folder, and start that one)";
 
   private static final int MAX_BYTES = 4096;
 
@@ -58,9 +59,9 @@ public final class NodeIdentityFile {
 
   /** Reads the file, or creates it with the newest format. */
   public static NodeIdentityFile openOrCreate(
-      Disk disk, String clusterId, int node, RandomGenerator random, List<String> dataFolders)
+      Disk disk, String clusterId, int node, RandomGenerator random, List<String> dataDirectories)
       throws IOException {
-    return openOrCreate(disk, clusterId, node, random, dataFolders, Levels.NEWEST);
+    return openOrCreate(disk, clusterId, node, random, dataDirectories, Levels.NEWEST);
   }
 
   /**
@@ -68,8 +69,8 @@ public final class NodeIdentityFile {
    *
    * @param clusterId the cluster's name, without line breaks
    * @param random generates the incarnation
-   * @param dataFolders subdirectories that a node creates; if one exists without an identity file,
-   *     opening fails
+   * @param dataDirectories subdirectories that a node creates; if one exists without an identity
+   *     file, opening fails
    * @param newFormat the format to record if the file is created
    * @throws NodeIdentityException when the directory belongs to another node or cluster, has a
    *     format that this version cannot serve, or the file is damaged
@@ -79,7 +80,7 @@ public final class NodeIdentityFile {
       String clusterId,
       int node,
       RandomGenerator random,
-      List<String> dataFolders,
+      List<String> dataDirectories,
       int newFormat)
       throws IOException {
     if (clusterId.isEmpty() || !clusterId.strip().equals(clusterId) || clusterId.contains("\n")) {
@@ -93,10 +94,10 @@ public final class NodeIdentityFile {
       }
       return found.get();
     }
-    for (String folder : dataFolders) {
-      if (disk.exists(folder)) {
+    for (String directory : dataDirectories) {
+      if (disk.exists(directory)) {
         throw new NodeIdentityException(
-            "the folder holds '" + folder + "' but no " + FILE_NAME + ": its owner is unknown");
+            "the folder holds '" + directory + "' but no " + FILE_NAME + ": its owner is unknown");
       }
     }
     NodeIdentityFile created =
@@ -146,7 +147,7 @@ public final class NodeIdentityFile {
   }
 
   /** Records a generation durably. No release before 0.3 opens the directory afterwards. */
-  public void join(long newGeneration) throws IOException {
+  public void setGeneration(long newGeneration) throws IOException {
     generation = newGeneration;
     raise(Levels.V0_3, level);
   }
@@ -170,7 +171,7 @@ public final class NodeIdentityFile {
     boolean isFormat2 = format == Levels.V0_1;
     String text =
         "flotilla-node "
-            + (isFormat2 ? "1" : format + NOTE)
+            + (isFormat2 ? "1" : format + DOWNGRADE_NOTE)
             + "\ncluster "
             + identity.clusterId()
             + "\nnode "
@@ -197,7 +198,7 @@ public final class NodeIdentityFile {
       throw new NodeIdentityException(FILE_NAME + " is damaged: its checksum does not match");
     }
     List<String> lines = text.lines().toList();
-    int format = formatIn(lines.getFirst());
+    int format = parseFormat(lines.getFirst());
     boolean hasLevel = format > Levels.V0_1;
     boolean hasGeneration = format >= Levels.V0_3 && lines.size() == 8;
     if (!hasGeneration && lines.size() != (hasLevel ? 7 : 6)) {
@@ -234,7 +235,7 @@ public final class NodeIdentityFile {
     return file;
   }
 
-  private static int formatIn(String firstLine) throws NodeIdentityException {
+  private static int parseFormat(String firstLine) throws NodeIdentityException {
     Matcher line = FIRST_LINE.matcher(firstLine);
     int number = line.matches() ? Integer.parseInt(line.group(1)) : 0;
     if (number < 1 || number > Levels.NEWEST) {

@@ -68,7 +68,7 @@ public final class NodeLevel {
   }
 
   /** Lets the node join another generation while it has no data. */
-  public void joinGenerationsWhile(BooleanSupplier nodeIsEmpty) {
+  public void allowGenerationChangeWhile(BooleanSupplier nodeIsEmpty) {
     isEmpty = nodeIsEmpty;
   }
 
@@ -76,13 +76,13 @@ public final class NodeLevel {
    * Records a restore's generation if the node has no data. Returns whether the node now belongs to
    * that generation.
    */
-  public synchronized boolean joinGeneration(long wanted) throws IOException {
-    if (wanted != generation && wanted != 0 && isEmpty.getAsBoolean()) {
-      store.save(file -> file.join(wanted));
+  public synchronized boolean joinGeneration(long requested) throws IOException {
+    if (requested != generation && requested != 0 && isEmpty.getAsBoolean()) {
+      store.save(file -> file.setGeneration(requested));
       format = Math.max(format, Levels.V0_3);
-      generation = wanted;
+      generation = requested;
     }
-    return wanted == generation;
+    return requested == generation;
   }
 
   public int format() {
@@ -94,8 +94,8 @@ public final class NodeLevel {
   }
 
   /** Raises the format, which prevents a downgrade to releases that do not support it. */
-  public void raiseFormat(int wanted) throws IOException {
-    raise(wanted, level);
+  public void raiseFormat(int requested) throws IOException {
+    raise(requested, level);
   }
 
   /** Records that the cluster has reached a feature level. The format rises with it. */
@@ -105,13 +105,13 @@ public final class NodeLevel {
     }
   }
 
-  private synchronized void raise(int wantedFormat, int wantedLevel) throws IOException {
-    if (wantedFormat > Levels.NEWEST) {
+  private synchronized void raise(int minFormat, int minLevel) throws IOException {
+    if (minFormat > Levels.NEWEST) {
       throw new IllegalArgumentException(
-          "this version knows levels up to " + Levels.NEWEST + ", not " + wantedFormat);
+          "this version knows levels up to " + Levels.NEWEST + ", not " + minFormat);
     }
-    int newFormat = Math.max(format, wantedFormat);
-    int newLevel = Math.max(level, wantedLevel);
+    int newFormat = Math.max(format, minFormat);
+    int newLevel = Math.max(level, minLevel);
     if (newFormat != format || newLevel != level) {
       store.save(file -> file.raise(newFormat, newLevel));
       format = newFormat;

@@ -29,11 +29,11 @@ public enum SystemError {
   private static final int MAX_TEXT_BYTES = 1_024;
 
   private final String english;
-  private final int number;
+  private final int errno;
 
   SystemError(String english, int onLinux, int onMacOs) {
     this.english = english;
-    this.number = System.getProperty("os.name", "").startsWith("Mac") ? onMacOs : onLinux;
+    this.errno = System.getProperty("os.name", "").startsWith("Mac") ? onMacOs : onLinux;
   }
 
   /** Returns whether the message of a failure names this error. */
@@ -75,10 +75,10 @@ public enum SystemError {
                 linker.defaultLookup().findOrThrow("strerror"),
                 FunctionDescriptor.of(ValueLayout.ADDRESS, ValueLayout.JAVA_INT));
         for (SystemError error : values()) {
-          MemorySegment text = (MemorySegment) strerror.invokeExact(error.number);
+          MemorySegment text = (MemorySegment) strerror.invokeExact(error.errno);
           // ISO-8859-1 preserves every byte.
-          Charset bytes = StandardCharsets.ISO_8859_1;
-          texts.put(error, text.reinterpret(MAX_TEXT_BYTES).getString(0, bytes).getBytes(bytes));
+          Charset latin1 = StandardCharsets.ISO_8859_1;
+          texts.put(error, text.reinterpret(MAX_TEXT_BYTES).getString(0, latin1).getBytes(latin1));
         }
       } catch (Throwable e) {
         LoggerFactory.getLogger(SystemError.class)

@@ -25,7 +25,7 @@ public final class SystemFiles {
 
   private SystemFiles() {}
 
-  public static boolean includes(String name) {
+  public static boolean isSystemFile(String name) {
     return NAMES.matcher(name).matches();
   }
 }

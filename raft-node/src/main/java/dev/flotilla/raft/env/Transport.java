@@ -35,13 +35,13 @@ public interface Transport extends AutoCloseable {
    * Returns the last measured round-trip time to a distant node, or 0 if the node is in the same
    * data centre or has not been measured. Only performance may depend on the value. Thread-safe.
    */
-  default long distanceNanos(int node) {
+  default long wanRttNanos(int node) {
     return 0;
   }
 
   /** Returns whether the node is distant and runs a release that supports pulses. Thread-safe. */
-  default boolean takesPulses(int node) {
-    return distanceNanos(node) > 0;
+  default boolean acceptsPulses(int node) {
+    return wanRttNanos(node) > 0;
   }
 
   void send(int toNode, MessageBatch batch);

@@ -21,7 +21,7 @@ record Batch(
     int previousCrc,
     ByteBuffer body) {
 
-  boolean startsSync() {
+  boolean isFirstOfSync() {
     return number == syncedBelow;
   }
 }

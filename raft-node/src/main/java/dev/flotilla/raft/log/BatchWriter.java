@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class BatchWriter {
   private static final int INITIAL_BUFFER_BYTES = 256 << 10;
-  private static final int MAX_ZEROS_BYTES = 1 << 20;
+  private static final int MAX_ZERO_FILL_BYTES = 1 << 20;
   private static final byte[] NO_PAYLOAD = {};
 
   /**
@@ -32,7 +32,7 @@ final class BatchWriter {
 
   private final ReservedSpace reserved;
   private final int maxBufferBytes;
-  private final int zerosBytes;
+  private final int zeroFillBytes;
   private final CRC32C crc = new CRC32C();
   private ByteBuffer buffer;
   private Segment segment;
@@ -41,7 +41,7 @@ final class BatchWriter {
   private int previousCrc;
 
   /** Whether a full buffer may be written as a batch before the next sync. */
-  private boolean splitting;
+  private boolean maySplit;
 
   private boolean dirty;
 
@@ -68,7 +68,8 @@ final class BatchWriter {
       ReservedSpace reserved) {
     this.reserved = reserved;
     this.maxBufferBytes = options.maxBufferBytes();
-    this.zerosBytes = (int) LogFormat.align(Math.min(MAX_ZEROS_BYTES, options.segmentBytes() / 16));
+    this.zeroFillBytes =
+        (int) LogFormat.align(Math.min(MAX_ZERO_FILL_BYTES, options.segmentBytes() / 16));
     this.segment = segment;
     this.nextBatch = nextBatch;
     this.syncedBelow = nextBatch;
@@ -88,7 +89,7 @@ final class BatchWriter {
     return writtenBytes;
   }
 
-  long entry(int group, Entry entry) throws IOException {
+  long putEntry(int group, Entry entry) throws IOException {
     return put(
         RecordType.ENTRY,
         LogFormat.codeOf(entry.kind()),
@@ -99,23 +100,23 @@ final class BatchWriter {
         entry.payload());
   }
 
-  void hardState(int group, HardState state) throws IOException {
+  void putHardState(int group, HardState state) throws IOException {
     put(RecordType.HARD_STATE, (byte) 0, group, state.term(), state.vote(), 0, NO_PAYLOAD);
   }
 
   /** Writes a CREATE, COMPACT or RESET record. */
-  void base(RecordType type, int group, SnapshotMeta base) throws IOException {
+  void putBase(RecordType type, int group, SnapshotMeta base) throws IOException {
     byte[] membership = MembershipCodec.encode(base.membership());
     put(type, (byte) 0, group, base.term(), base.index(), base.chain(), membership);
   }
 
-  void remove(int group) throws IOException {
+  void putRemove(int group) throws IOException {
     put(RecordType.REMOVE, (byte) 0, group, 0, 0, 0, NO_PAYLOAD);
   }
 
   /** Copies a record with its checksum; returns its new location. */
   long copy(Record record) throws IOException {
-    reserve(record.bytes().remaining());
+    ensureCapacity(record.bytes().remaining());
     int at = buffer.position();
     buffer.put(record.bytes().duplicate());
     dirty = true;
@@ -129,18 +130,18 @@ final class BatchWriter {
    */
   void startSegment(Segment next, Collection<GroupState> groups) throws IOException {
     boolean wasDirty = dirty;
-    boolean wasSplitting = splitting;
-    splitting = false;
+    boolean couldSplit = maySplit;
+    maySplit = false;
     segment = next;
     put(RecordType.CHECKPOINT, (byte) 0, 0, 0, groups.size(), 0, NO_PAYLOAD);
     for (GroupState group : groups) {
-      checkpoint(group);
+      putGroupCheckpoint(group);
     }
-    splitting = wasSplitting;
+    maySplit = couldSplit;
     dirty = wasDirty;
   }
 
-  private void checkpoint(GroupState group) throws IOException {
+  private void putGroupCheckpoint(GroupState group) throws IOException {
     SnapshotMeta base = group.base();
     byte[] membership = MembershipCodec.encode(base.membership());
     ByteBuffer payload =
@@ -161,12 +162,18 @@ final class BatchWriter {
   }
 
   private long put(
-      RecordType type, byte kind, int group, long term, long index, long stamp, byte[] payload)
+      RecordType type,
+      byte kind,
+      int group,
+      long term,
+      long index,
+      long timestampOrChecksum,
+      byte[] payload)
       throws IOException {
     if (payload.length > LogFormat.MAX_PAYLOAD_BYTES) {
       throw new IllegalArgumentException("record of " + payload.length + " bytes");
     }
-    reserve(LogFormat.RECORD_HEADER_BYTES + payload.length);
+    ensureCapacity(LogFormat.RECORD_HEADER_BYTES + payload.length);
     int at = buffer.position();
     buffer.putInt(0);
     buffer.putInt(payload.length);
@@ -176,7 +183,7 @@ final class BatchWriter {
     buffer.putInt(group);
     buffer.putLong(term);
     buffer.putLong(index);
-    buffer.putLong(stamp);
+    buffer.putLong(timestampOrChecksum);
     buffer.put(payload);
     buffer.putInt(at, checksum(at + Integer.BYTES, buffer.position()));
     dirty = true;
@@ -194,7 +201,7 @@ final class BatchWriter {
     }
     segment.file.sync();
     syncedBelow = nextBatch;
-    splitting = true;
+    maySplit = true;
     dirty = false;
     sealed = false;
     if (buffer.capacity() > LogFormat.align(maxBufferBytes)) {
@@ -229,9 +236,9 @@ final class BatchWriter {
     return (int) (LogPointer.offset(location) - segment.end());
   }
 
-  private void reserve(int bytes) throws IOException {
+  private void ensureCapacity(int bytes) throws IOException {
     boolean empty = buffer.position() == LogFormat.BATCH_HEADER_BYTES;
-    if (splitting && !empty && buffer.position() + (long) bytes > maxBufferBytes) {
+    if (maySplit && !empty && buffer.position() + (long) bytes > maxBufferBytes) {
       writeBatch();
     }
     long needed = LogFormat.align(buffer.position() + (long) bytes);
@@ -276,14 +283,14 @@ final class BatchWriter {
 
   private void append() throws IOException {
     try {
-      segment.append(buffer, zerosBytes);
+      segment.append(buffer, zeroFillBytes);
     } catch (IOException e) {
       if (!reserved.release(e)) {
         throw e;
       }
       // Bytes after the segment's end are ignored, so the batch is written to the same place again.
       buffer.rewind();
-      segment.append(buffer, zerosBytes);
+      segment.append(buffer, zeroFillBytes);
     }
   }
 

@@ -51,7 +51,7 @@ final class EntryIndex {
 
   void append(long location, int payloadLength) {
     if (head + size == locations.length) {
-      makeRoom();
+      ensureCapacity();
     }
     locations[head + size] = location;
     lengths[head + size] = payloadLength;
@@ -94,7 +94,7 @@ final class EntryIndex {
     return head + (int) (index - firstIndex);
   }
 
-  private void makeRoom() {
+  private void ensureCapacity() {
     int capacity = size < locations.length / 2 ? locations.length : locations.length * 2;
     locations = Arrays.copyOfRange(locations, head, head + capacity);
     lengths = Arrays.copyOfRange(lengths, head, head + capacity);

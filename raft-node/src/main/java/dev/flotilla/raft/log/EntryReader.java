@@ -47,12 +47,12 @@ final class EntryReader {
       if (!read.isEmpty() && bytes > maxBytes) {
         break;
       }
-      read.add(entry(group, index));
+      read.add(readEntry(group, index));
     }
     return read;
   }
 
-  private Entry entry(GroupState group, long index) throws IOException {
+  private Entry readEntry(GroupState group, long index) throws IOException {
     long location = group.entries().location(index);
     int bytes = LogFormat.RECORD_HEADER_BYTES + group.entries().payloadLength(index);
     ByteBuffer buffered = writer == null ? null : writer.bufferHolding(location);
@@ -100,6 +100,6 @@ final class EntryReader {
     }
     byte[] payload = new byte[record.payloadLength()];
     record.payload().get(payload);
-    return new Entry(index, record.term(), kind, record.stamp(), payload);
+    return new Entry(index, record.term(), kind, record.timestampOrChecksum(), payload);
   }
 }

@@ -49,8 +49,8 @@ public final class GroupLog implements LogReader {
    * Returns whether retaining the entry at {@code index} prevents the shared log from shrinking by
    * {@code bytes}.
    */
-  public boolean isAmongOldest(long index, long bytes) {
-    return log.isAmongOldest(LogPointer.sequence(state.entries().location(index)), bytes);
+  public boolean blocksReclaim(long index, long bytes) {
+    return log.blocksReclaim(LogPointer.sequence(state.entries().location(index)), bytes);
   }
 
   @Override
@@ -93,19 +93,19 @@ public final class GroupLog implements LogReader {
     try {
       for (int i = 0; i < entries.size(); i++) {
         Entry entry = entries.get(i);
-        state.append(writer.entry(state.group, entry), entry.payload().length);
+        state.append(writer.putEntry(state.group, entry), entry.payload().length);
       }
     } catch (IOException e) {
-      throw log.poisoned(e);
+      throw log.poison(e);
     }
   }
 
   public void setHardState(HardState hardState) {
     log.checkUsable(state);
     try {
-      writer.hardState(state.group, hardState);
+      writer.putHardState(state.group, hardState);
     } catch (IOException e) {
-      throw log.poisoned(e);
+      throw log.poison(e);
     }
     state.setHardState(hardState);
   }
@@ -115,9 +115,9 @@ public final class GroupLog implements LogReader {
     log.checkUsable(state);
     state.checkCompact(base);
     try {
-      writer.base(RecordType.COMPACT, state.group, base);
+      writer.putBase(RecordType.COMPACT, state.group, base);
     } catch (IOException e) {
-      throw log.poisoned(e);
+      throw log.poison(e);
     }
     state.compactTo(base);
     log.markReclaimable();
@@ -129,9 +129,9 @@ public final class GroupLog implements LogReader {
   public void resetTo(SnapshotMeta base) {
     log.checkUsable(state);
     try {
-      writer.base(RecordType.RESET, state.group, base);
+      writer.putBase(RecordType.RESET, state.group, base);
     } catch (IOException e) {
-      throw log.poisoned(e);
+      throw log.poison(e);
     }
     state.resetTo(base);
     log.markReclaimable();

@@ -113,7 +113,7 @@ final class LogRecovery {
       if (heldPosition == LogFormat.SEGMENT_HEADER_BYTES) {
         delete(last);
       } else {
-        kept.add(cut(last, heldPosition));
+        kept.add(truncate(last, heldPosition));
       }
     }
     return kept;
@@ -159,7 +159,7 @@ final class LogRecovery {
       if (first == null) {
         // This is the oldest segment: the loop continues only with segments that begin with a
         // batch.
-        refuseUnlessNew(scanner.segment(), next);
+        discardIfNewOrFail(scanner.segment(), next);
         return;
       }
       if (first.number() < limit) {
@@ -168,10 +168,10 @@ final class LogRecovery {
           previousCrc = first.previousCrc();
         }
         long end = scanBatches(scanner, limit);
-        scanner.segment().endsAt(end);
+        scanner.segment().setEnd(end);
         kept.add(scanner.segment());
         if (nextBatch != limit) {
-          refuseIfSynced(at, end);
+          failIfSynced(at, end);
           logTornTail(scanner, end);
           return;
         }
@@ -222,14 +222,14 @@ final class LogRecovery {
             position,
             "batch " + nextBatch + " does not follow the one before");
       }
-      take(scanner.segment(), batch);
+      replayBatch(scanner.segment(), batch);
       position = batch.end();
     }
     return position;
   }
 
-  private void take(Segment segment, Batch batch) throws LogDamagedException {
-    if (batch.startsSync()) {
+  private void replayBatch(Segment segment, Batch batch) throws LogDamagedException {
+    if (batch.isFirstOfSync()) {
       for (HeldRecord durable : held) {
         replay.apply(durable.record(), durable.path(), durable.location());
       }
@@ -240,7 +240,7 @@ final class LogRecovery {
     }
     // A checkpoint (the summary of all groups at a segment's start) only repeats known state, so it
     // is verified immediately and not held back.
-    for (HeldRecord record : records(segment, batch)) {
+    for (HeldRecord record : parseRecords(segment, batch)) {
       if (record.record().isCheckpoint()) {
         replay.apply(record.record(), record.path(), record.location());
       } else {
@@ -251,7 +251,7 @@ final class LogRecovery {
     nextBatch++;
   }
 
-  static List<HeldRecord> records(Segment segment, Batch batch) throws LogDamagedException {
+  static List<HeldRecord> parseRecords(Segment segment, Batch batch) throws LogDamagedException {
     int limit = batch.body().remaining();
     ByteBuffer body =
         ByteBuffer.allocate(limit).put(batch.body()).flip().order(ByteOrder.LITTLE_ENDIAN);
@@ -271,11 +271,11 @@ final class LogRecovery {
   }
 
   /** Throws if a later batch proves that the missing one had been synced. */
-  private void refuseIfSynced(int at, long position) throws IOException {
+  private void failIfSynced(int at, long position) throws IOException {
     for (int i = at; i < scanners.size(); i++) {
       SegmentScanner scanner = scanners.get(i);
       long from = i == at ? position : LogFormat.SEGMENT_HEADER_BYTES;
-      Batch proof = scanner.proofOfSync(from, nextBatch);
+      Batch proof = scanner.findProofOfSync(from, nextBatch);
       if (proof != null) {
         throw LogDamagedException.at(
             scanners.get(at).segment().path,
@@ -295,7 +295,7 @@ final class LogRecovery {
    * Handles an oldest segment that does not begin with a batch. Only an interrupted first write to
    * a new log can cause that, so any other case is damage.
    */
-  private void refuseUnlessNew(Segment oldest, int next) throws IOException {
+  private void discardIfNewOrFail(Segment oldest, int next) throws IOException {
     if (oldest.sequence != 1 || next < scanners.size()) {
       throw LogDamagedException.at(
           oldest.path,
@@ -304,7 +304,7 @@ final class LogRecovery {
               + scanners.getFirst().describeDamage(LogFormat.SEGMENT_HEADER_BYTES)
               + ")");
     }
-    refuseIfSynced(0, LogFormat.SEGMENT_HEADER_BYTES);
+    failIfSynced(0, LogFormat.SEGMENT_HEADER_BYTES);
     for (SegmentScanner scanner : scanners.reversed()) {
       delete(scanner.segment());
     }
@@ -317,7 +317,7 @@ final class LogRecovery {
     disk.syncDirectory(directory);
   }
 
-  private Segment cut(Segment segment, long end) throws IOException {
+  private Segment truncate(Segment segment, long end) throws IOException {
     segment.file.close();
     DiskFile writable = disk.open(segment.path, Disk.OpenMode.READ_WRITE);
     writable.truncate(end);

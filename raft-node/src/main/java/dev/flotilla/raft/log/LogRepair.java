@@ -110,10 +110,10 @@ public final class LogRepair implements AutoCloseable {
     GroupState state = intact.getOrDefault(group, damaged.get(group));
     return state == null
         ? Membership.EMPTY
-        : new Salvaged(state, new EntryReader(segments, null)).membershipAt(state.lastIndex());
+        : new SalvagedLog(state, new EntryReader(segments, null)).membershipAt(state.lastIndex());
   }
 
-  private record Salvaged(GroupState state, EntryReader reader) implements LogReader {
+  private record SalvagedLog(GroupState state, EntryReader reader) implements LogReader {
     @Override
     public SnapshotMeta base() {
       return state.base();
@@ -139,7 +139,7 @@ public final class LogRepair implements AutoCloseable {
    * old log or the new one; {@link #finishReplacing} completes the replacement.
    */
   public void replaceLog(WalOptions options) throws IOException {
-    String staging = staging(directory);
+    String staging = stagingPath(directory);
     disk.deleteRecursively(staging);
     try (WriteAheadLog copy = WriteAheadLog.open(disk, staging, identity, options)) {
       EntryReader reader = new EntryReader(segments, null);
@@ -151,7 +151,7 @@ public final class LogRepair implements AutoCloseable {
       copy.sync();
     }
     close();
-    disk.rename(staging, repaired(directory));
+    disk.rename(staging, repairedPath(directory));
     disk.syncDirectory(DiskFiles.parent(directory));
     finishReplacing(disk, directory);
   }
@@ -172,7 +172,7 @@ public final class LogRepair implements AutoCloseable {
 
   /** Completes a replacement that a crash interrupted; does nothing when there is none. */
   static void finishReplacing(Disk disk, String directory) throws IOException {
-    String repaired = repaired(directory);
+    String repaired = repairedPath(directory);
     if (disk.exists(repaired)) {
       // Make the rename of the repaired log durable before the old log is deleted.
       disk.syncDirectory(DiskFiles.parent(directory));
@@ -184,14 +184,14 @@ public final class LogRepair implements AutoCloseable {
   }
 
   static boolean isReplacing(Disk disk, String directory) throws IOException {
-    return disk.exists(repaired(directory));
+    return disk.exists(repairedPath(directory));
   }
 
-  private static String staging(String directory) {
+  private static String stagingPath(String directory) {
     return directory + ".staging";
   }
 
-  private static String repaired(String directory) {
+  private static String repairedPath(String directory) {
     return directory + ".repaired";
   }
 
@@ -222,7 +222,7 @@ public final class LogRepair implements AutoCloseable {
     int at = 0;
     while (at < scanners.size()) {
       Batch first = validHeaders.contains(at) ? firstBatch(at) : null;
-      at = first == null ? at + 1 : run(at, first);
+      at = first == null ? at + 1 : replayRun(at, first);
     }
   }
 
@@ -231,7 +231,7 @@ public final class LogRepair implements AutoCloseable {
   }
 
   /** Follows the run that begins with this segment; returns where to look for the next one. */
-  private int run(int from, Batch firstOfRun) throws IOException {
+  private int replayRun(int from, Batch firstOfRun) throws IOException {
     LogReplay replay = new LogReplay();
     runs.add(replay);
     long nextBatch = firstOfRun.number();
@@ -275,7 +275,7 @@ public final class LogRepair implements AutoCloseable {
 
   private static boolean apply(LogReplay replay, Segment segment, Batch batch) {
     try {
-      for (LogRecovery.HeldRecord record : LogRecovery.records(segment, batch)) {
+      for (LogRecovery.HeldRecord record : LogRecovery.parseRecords(segment, batch)) {
         replay.apply(record.record(), record.path(), record.location());
       }
       return true;
@@ -288,7 +288,7 @@ public final class LogRepair implements AutoCloseable {
   private boolean isTornTail(int at, long position, long missing) throws IOException {
     for (int i = at; i < scanners.size(); i++) {
       long from = i == at ? position : LogFormat.SEGMENT_HEADER_BYTES;
-      if (scanners.get(i).proofOfSync(from, missing) != null) {
+      if (scanners.get(i).findProofOfSync(from, missing) != null) {
         return false;
       }
     }
@@ -316,9 +316,9 @@ public final class LogRepair implements AutoCloseable {
               keepNewestComplete(group);
             }
           });
-      boolean unexplained =
+      boolean damageNotLocated =
           runs.size() == 1 && damaged.isEmpty() && validHeaders.size() == scanners.size();
-      if (unexplained && validHeaders.contains(0)) {
+      if (damageNotLocated && validHeaders.contains(0)) {
         // The damage cannot be located, so no group counts as intact.
         damaged.putAll(intact);
         intact.clear();

@@ -118,7 +118,10 @@ final class LogReplay {
     HardState hardState = new HardState(payload.getLong(), payload.getInt());
     SnapshotMeta base =
         new SnapshotMeta(
-            record.index(), record.term(), (int) record.stamp(), MembershipCodec.decode(payload));
+            record.index(),
+            record.term(),
+            (int) record.timestampOrChecksum(),
+            MembershipCodec.decode(payload));
     if (!checkpointed.add(record.group())) {
       throw new IllegalArgumentException("the group appears twice in the checkpoint");
     }

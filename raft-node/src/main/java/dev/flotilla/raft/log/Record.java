@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param kind the code of an entry's kind
  * @param index the index of an entry or a base, the vote of a hard state, or the number of groups
  *     in a checkpoint
- * @param stamp the timestamp of an entry, or the log checksum at a base ({@link
+ * @param timestampOrChecksum the timestamp of an entry, or the log checksum at a base ({@link
  *     SnapshotMeta#chain})
  * @param bytes the whole record, including its header
  */
@@ -25,7 +25,7 @@ record Record(
     int group,
     long term,
     long index,
-    long stamp,
+    long timestampOrChecksum,
     ByteBuffer bytes) {
 
   /**
@@ -71,7 +71,8 @@ record Record(
 
   /** Returns the base that a CREATE, COMPACT or RESET record carries. */
   SnapshotMeta base() {
-    return new SnapshotMeta(index, term, (int) stamp, MembershipCodec.decode(payload()));
+    return new SnapshotMeta(
+        index, term, (int) timestampOrChecksum, MembershipCodec.decode(payload()));
   }
 
   boolean isCheckpoint() {

@@ -66,21 +66,21 @@ public final class ReplicaFile implements AutoCloseable {
    * Opens the group's record, or empty if there is none. A damaged, missing or older copy is
    * rewritten from the other one.
    *
-   * @param folder the group's directory on the disk
+   * @param directory the group's directory on the disk
    * @throws ReplicaDamagedException when there was a record once and no copy of it is valid
    */
-  public static Optional<ReplicaFile> open(Disk disk, String folder, LogIdentity owner, int group)
-      throws IOException {
+  public static Optional<ReplicaFile> open(
+      Disk disk, String directory, LogIdentity owner, int group) throws IOException {
     // A directory entry may not be durable yet if the process died between a rename and its fsync.
-    disk.createDirectories(folder);
-    disk.syncDirectory(folder);
+    disk.createDirectories(directory);
+    disk.syncDirectory(directory);
     Copy newest = null;
-    int newestAt = 0;
+    int newestIndex = 0;
     boolean stale = false;
     int present = 0;
     String problems = "";
     for (int i = 0; i < NAMES.length; i++) {
-      String path = folder + "/" + NAMES[i];
+      String path = directory + "/" + NAMES[i];
       if (!disk.exists(path)) {
         problems += (problems.isEmpty() ? "" : "; ") + path + " is missing";
         continue;
@@ -96,7 +96,7 @@ public final class ReplicaFile implements AutoCloseable {
       stale |= newest != null && newest.sequence != copy.sequence;
       if (newest == null || copy.sequence > newest.sequence) {
         newest = copy;
-        newestAt = i;
+        newestIndex = i;
       }
     }
     if (newest == null) {
@@ -115,26 +115,27 @@ public final class ReplicaFile implements AutoCloseable {
           problems);
     }
     return Optional.of(
-        opened(disk, folder, owner, group, newest, newestAt, stale || !problems.isEmpty()));
+        openAndRewrite(
+            disk, directory, owner, group, newest, newestIndex, stale || !problems.isEmpty()));
   }
 
-  private static ReplicaFile opened(
+  private static ReplicaFile openAndRewrite(
       Disk disk,
-      String folder,
+      String directory,
       LogIdentity owner,
       int group,
       Copy newest,
-      int newestAt,
+      int newestIndex,
       boolean repair)
       throws IOException {
     DiskFile[] files = new DiskFile[NAMES.length];
     ReplicaFile opened = new ReplicaFile(owner, group, files, newest.record, newest.sequence);
     try {
       for (int i = 0; i < NAMES.length; i++) {
-        String path = folder + "/" + NAMES[i];
+        String path = directory + "/" + NAMES[i];
         if (!disk.exists(path)) {
-          opened.stage(disk, path);
-          disk.syncDirectory(folder);
+          opened.createCopy(disk, path);
+          disk.syncDirectory(directory);
         }
         files[i] = disk.open(path, Disk.OpenMode.READ_WRITE);
       }
@@ -142,12 +143,12 @@ public final class ReplicaFile implements AutoCloseable {
       // disk. The newest copy may be the only valid one: it is synced first and written last. It is
       // written even if both agree, because what was read may be in the kernel's cache only (hazard
       // H32). Writing in place needs no free space.
-      files[newestAt].sync();
+      files[newestIndex].sync();
       opened.write(
           repair ? newest.sequence + 1 : newest.sequence,
           newest.record,
-          NAMES.length - 1 - newestAt,
-          newestAt);
+          NAMES.length - 1 - newestIndex,
+          newestIndex);
       return opened;
     } catch (IOException | RuntimeException e) {
       closeAfter(files, e);
@@ -157,18 +158,18 @@ public final class ReplicaFile implements AutoCloseable {
 
   /** Creates a new replica's record; durable on return. */
   public static ReplicaFile create(
-      Disk disk, String folder, LogIdentity owner, int group, ReplicaRecord record)
+      Disk disk, String directory, LogIdentity owner, int group, ReplicaRecord record)
       throws IOException {
-    disk.createDirectories(folder);
+    disk.createDirectories(directory);
     DiskFile[] files = new DiskFile[NAMES.length];
     ReplicaFile created = new ReplicaFile(owner, group, files, record, 1);
     try {
       for (int i = 0; i < NAMES.length; i++) {
-        String path = folder + "/" + NAMES[i];
-        created.stage(disk, path);
+        String path = directory + "/" + NAMES[i];
+        created.createCopy(disk, path);
         files[i] = disk.open(path, Disk.OpenMode.READ_WRITE);
       }
-      disk.syncDirectory(folder);
+      disk.syncDirectory(directory);
       return created;
     } catch (IOException | RuntimeException e) {
       closeAfter(files, e);
@@ -225,7 +226,7 @@ public final class ReplicaFile implements AutoCloseable {
    * Creates a copy under a temporary name and renames it, so that every file with the final name
    * was valid once.
    */
-  private void stage(Disk disk, String path) throws IOException {
+  private void createCopy(Disk disk, String path) throws IOException {
     DiskFiles.writeAtomically(disk, path, encode(sequence, record));
   }
 

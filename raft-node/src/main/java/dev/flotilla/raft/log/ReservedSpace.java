@@ -33,7 +33,7 @@ final class ReservedSpace {
    * Whether no creation is needed, because the file exists, is being created, or was never
    * requested.
    */
-  private final AtomicBoolean settled = new AtomicBoolean(true);
+  private final AtomicBoolean skipCreation = new AtomicBoolean(true);
 
   /** How often the space was released, which may happen while the file is being created. */
   private final AtomicInteger releases = new AtomicInteger();
@@ -46,7 +46,7 @@ final class ReservedSpace {
   }
 
   void request() {
-    settled.set(false);
+    skipCreation.set(false);
     reserve();
   }
 
@@ -54,18 +54,18 @@ final class ReservedSpace {
    * Creates the file in the background if it was requested, is missing, and enough space is free.
    */
   void reserve() {
-    if (settled.compareAndSet(false, true)) {
+    if (skipCreation.compareAndSet(false, true)) {
       background.submit(() -> {
         int releasesBefore = releases.get();
         try {
-          settled.set(
+          skipCreation.set(
               fileExists() || (disk.usableBytes() >= FREE_SPACE_FACTOR * bytes && createFile()));
         } catch (IOException e) {
           LOG.warn("no space reserved for the log: {}", e.toString());
-          settled.set(false);
+          skipCreation.set(false);
         }
         if (releases.get() != releasesBefore) {
-          settled.set(false);
+          skipCreation.set(false);
         }
       });
     }
@@ -83,7 +83,7 @@ final class ReservedSpace {
   private boolean createFile() throws IOException {
     disk.delete(path);
     try (DiskFile file = disk.open(path, Disk.OpenMode.CREATE_NEW)) {
-      Zeros.CHUNKS.write(file, 0, bytes);
+      ZeroFill.CHUNKS.write(file, 0, bytes);
       file.sync();
     } catch (IOException e) {
       disk.delete(path);
@@ -95,15 +95,15 @@ final class ReservedSpace {
   /**
    * Releases the space. Returns false if the failure was not a full disk or nothing was reserved.
    */
-  boolean release(IOException full) throws IOException {
-    if (!DiskFullException.isCauseOf(full) || !disk.exists(path)) {
+  boolean release(IOException failure) throws IOException {
+    if (!DiskFullException.isCauseOf(failure) || !disk.exists(path)) {
       return false;
     }
     LOG.warn("disk full: released {} reserved bytes for the log", bytes);
     disk.delete(path);
     disk.syncDirectory(DiskFiles.parent(path));
     releases.incrementAndGet();
-    settled.set(false);
+    skipCreation.set(false);
     return true;
   }
 }

@@ -31,7 +31,7 @@ final class Segment {
   }
 
   /** Sets the end of the last batch, as recovery found it. */
-  void endsAt(long position) {
+  void setEnd(long position) {
     end = position;
   }
 
@@ -40,21 +40,21 @@ final class Segment {
    * batches overwrite existing blocks: an fdatasync that need not journal a new size takes about
    * half the time.
    *
-   * @param zeros how far to extend the file, if needed
+   * @param extensionBytes how far to extend the file, if needed
    */
-  void append(ByteBuffer batch, int zeros) throws IOException {
-    long after = end + batch.remaining();
-    if (after > LogPointer.MAX_OFFSET) {
+  void append(ByteBuffer batch, int extensionBytes) throws IOException {
+    long newEnd = end + batch.remaining();
+    if (newEnd > LogPointer.MAX_OFFSET) {
       throw new IOException(path + " would exceed the maximum segment offset");
     }
     file.write(end, batch);
     appendedBatches++;
-    appendedBytes += after - end;
-    if (after > allocated) {
-      allocated = after;
+    appendedBytes += newEnd - end;
+    if (newEnd > allocated) {
+      allocated = newEnd;
       try {
-        zerosAhead().write(file, after, after + zeros);
-        allocated = after + zeros;
+        zeroFill().write(file, newEnd, newEnd + extensionBytes);
+        allocated = newEnd + extensionBytes;
       } catch (IOException e) {
         // The batch itself is written; only later ones are slower.
         if (!DiskFullException.isCauseOf(e)) {
@@ -62,11 +62,11 @@ final class Segment {
         }
       }
     }
-    end = after;
+    end = newEnd;
   }
 
   /** Returns the zero-fill strategy that suits the average batch size of this segment. */
-  Zeros zerosAhead() {
-    return Zeros.forBatchesOf(appendedBytes / Math.max(1, appendedBatches));
+  ZeroFill zeroFill() {
+    return ZeroFill.forBatchesOf(appendedBytes / Math.max(1, appendedBatches));
   }
 }

@@ -29,7 +29,7 @@ final class SegmentAllocator {
   private boolean failureLogged;
 
   private @Nullable CompletableFuture<Optional<Segment>> preparing;
-  private CompletableFuture<Boolean> lastRetired = CompletableFuture.completedFuture(true);
+  private CompletableFuture<Boolean> lastDeletion = CompletableFuture.completedFuture(true);
 
   SegmentAllocator(Disk disk, String directory, LogIdentity identity, BackgroundWork background) {
     this.disk = disk;
@@ -41,11 +41,11 @@ final class SegmentAllocator {
   /** Creates a segment synchronously and durably, zero-filled up to {@code allocated} bytes. */
   Segment create(long sequence, long allocated) throws IOException {
     String path = directory + "/" + LogFormat.segmentName(sequence);
-    return publish(path, stage(path, sequence, allocated, Zeros.PAGES), sequence, allocated);
+    return publish(path, stage(path, sequence, allocated, ZeroFill.PAGES), sequence, allocated);
   }
 
   /** Starts to create a segment, unless one is being created or waits to be taken. */
-  void prepare(long sequence, long allocated, Zeros zeros) {
+  void prepare(long sequence, long allocated, ZeroFill zeroFill) {
     if (preparing != null) {
       return;
     }
@@ -53,9 +53,9 @@ final class SegmentAllocator {
     preparing = promise;
     background.submit(() -> {
       try {
-        promise.complete(prepared(sequence, allocated, zeros));
+        promise.complete(tryCreate(sequence, allocated, zeroFill));
       } catch (IOException e) {
-        failed("the next segment could not be made", e);
+        recordFailure("the next segment could not be made", e);
         promise.complete(Optional.empty());
       } catch (RuntimeException e) {
         promise.completeExceptionally(e);
@@ -74,20 +74,20 @@ final class SegmentAllocator {
    * @throws IOException when the disk failed in the background
    */
   Optional<Segment> take(boolean wait) throws IOException {
-    check();
+    checkFailure();
     CompletableFuture<Optional<Segment>> promise = preparing;
     if (promise == null || !(wait || promise.isDone())) {
       return Optional.empty();
     }
     preparing = null;
-    Optional<Segment> made;
+    Optional<Segment> created;
     try {
-      made = promise.join();
+      created = promise.join();
     } catch (CompletionException e) {
       throw new IOException("the next segment could not be made", e.getCause());
     }
-    check();
-    return made;
+    checkFailure();
+    return created;
   }
 
   /**
@@ -96,14 +96,14 @@ final class SegmentAllocator {
    *
    * @throws IOException when the disk failed in the background
    */
-  void check() throws IOException {
+  void checkFailure() throws IOException {
     IOException failed = failure.get();
     if (failed != null) {
       throw new IOException(failed.getMessage(), failed.getCause());
     }
   }
 
-  private void failed(String message, IOException cause) {
+  private void recordFailure(String message, IOException cause) {
     failure.compareAndSet(null, new IOException(message, cause));
   }
 
@@ -111,16 +111,16 @@ final class SegmentAllocator {
    * Deletes a segment. Each deletion is durable before the next one begins, so that no crash leaves
    * an old segment without its successors.
    */
-  void retire(Segment segment) {
+  void deleteAsync(Segment segment) {
     CompletableFuture<Boolean> done = new CompletableFuture<>();
-    lastRetired = done;
+    lastDeletion = done;
     background.submit(() -> {
       try {
         segment.file.close();
         disk.delete(segment.path);
         disk.syncDirectory(directory);
       } catch (IOException e) {
-        failed("a segment could not be deleted", e);
+        recordFailure("a segment could not be deleted", e);
       } finally {
         done.complete(true);
       }
@@ -146,7 +146,7 @@ final class SegmentAllocator {
 
   /** Waits for background work, and closes a segment that was never taken. */
   void close() throws IOException {
-    lastRetired.join();
+    lastDeletion.join();
     CompletableFuture<Optional<Segment>> promise = preparing;
     if (promise != null) {
       Optional<Segment> untaken = promise.exceptionally(e -> Optional.empty()).join();
@@ -160,12 +160,12 @@ final class SegmentAllocator {
    * Creates a segment, or returns empty if writing it fails. That failure is harmless, because the
    * log continues in the current segment.
    */
-  private Optional<Segment> prepared(long sequence, long allocated, Zeros zeros)
+  private Optional<Segment> tryCreate(long sequence, long allocated, ZeroFill zeroFill)
       throws IOException {
     String path = directory + "/" + LogFormat.segmentName(sequence);
     DiskFile file;
     try {
-      file = stage(path, sequence, allocated, zeros);
+      file = stage(path, sequence, allocated, zeroFill);
     } catch (IOException e) {
       if (!failureLogged) {
         LOG.warn("cannot prepare log segment {}, will try again: {}", path, e.toString());
@@ -178,14 +178,14 @@ final class SegmentAllocator {
     return Optional.of(segment);
   }
 
-  private DiskFile stage(String path, long sequence, long allocated, Zeros zeros)
+  private DiskFile stage(String path, long sequence, long allocated, ZeroFill zeroFill)
       throws IOException {
     String staging = path + LogFormat.STAGING_SUFFIX;
     disk.delete(staging);
     DiskFile file = disk.open(staging, Disk.OpenMode.CREATE_NEW);
     try {
       file.write(0, SegmentHeader.encode(identity, sequence));
-      zeros.write(file, LogFormat.SEGMENT_HEADER_BYTES, allocated);
+      zeroFill.write(file, LogFormat.SEGMENT_HEADER_BYTES, allocated);
       return file;
     } catch (IOException e) {
       DiskFiles.closeAfter(e, file);

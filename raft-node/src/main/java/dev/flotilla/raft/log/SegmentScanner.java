@@ -59,7 +59,7 @@ final class SegmentScanner {
    * {@code missing} had been synced. Such a batch proves that the missing one was damaged, not
    * torn.
    */
-  @Nullable Batch proofOfSync(long from, long missing) throws IOException {
+  @Nullable Batch findProofOfSync(long from, long missing) throws IOException {
     for (long at = from; at < size; at += LogFormat.ALIGNMENT) {
       Batch batch = batchAt(at);
       if (batch != null && batch.syncedBelow() > missing) {
@@ -99,11 +99,11 @@ final class SegmentScanner {
     while (record < limit) {
       Record valid = Record.parse(window, record, limit);
       if (valid == null) {
-        Record claimed = Record.parseUnchecked(window, record, limit);
-        return claimed == null || claimed.type() == null
+        Record unverified = Record.parseUnchecked(window, record, limit);
+        return unverified == null || unverified.type() == null
             ? "a record of the batch is unreadable"
             : "a record that claims to be %s of group %s, index %s, fails its checksum"
-                .formatted(claimed.type(), claimed.group(), claimed.index());
+                .formatted(unverified.type(), unverified.group(), unverified.index());
       }
       record += valid.bytes().remaining();
     }

@@ -167,9 +167,9 @@ public final class WriteAheadLog implements AutoCloseable {
       throw new IllegalStateException("group " + group + " exists already");
     }
     try {
-      writer.base(RecordType.CREATE, group, base);
+      writer.putBase(RecordType.CREATE, group, base);
     } catch (IOException e) {
-      throw poisoned(e);
+      throw poison(e);
     }
     GroupState state = new GroupState(group, base);
     GroupLog created = new GroupLog(this, state, writer, reader);
@@ -187,9 +187,9 @@ public final class WriteAheadLog implements AutoCloseable {
     groups.remove(group);
     reclaimable = true;
     try {
-      writer.remove(group);
+      writer.putRemove(group);
     } catch (IOException e) {
-      throw poisoned(e);
+      throw poison(e);
     }
   }
 
@@ -213,7 +213,7 @@ public final class WriteAheadLog implements AutoCloseable {
       syncs.incrementAndGet();
       writtenBytes.set(writer.writtenBytes());
       reclaim();
-      advance();
+      rollSegmentIfDue();
     } catch (IOException e) {
       failure = e;
       throw e;
@@ -226,7 +226,7 @@ public final class WriteAheadLog implements AutoCloseable {
    */
   public void checkBackground() throws IOException {
     try {
-      allocator.check();
+      allocator.checkFailure();
     } catch (IOException e) {
       failure = failure == null ? e : failure;
       throw e;
@@ -276,7 +276,7 @@ public final class WriteAheadLog implements AutoCloseable {
    * Returns whether this segment must be deleted for the log to shrink by {@code bytes}. Always
    * false for the active segment, which no compaction can free.
    */
-  boolean isAmongOldest(long sequence, long bytes) {
+  boolean blocksReclaim(long sequence, long bytes) {
     return sequence != writer.segment().sequence
         && segments.headMap(sequence).values().stream().mapToLong(Segment::end).sum() < bytes;
   }
@@ -338,20 +338,18 @@ public final class WriteAheadLog implements AutoCloseable {
       }
     }
     while (segments.firstKey() < oldestNeeded) {
-      allocator.retire(segments.pollFirstEntry().getValue());
+      allocator.deleteAsync(segments.pollFirstEntry().getValue());
     }
   }
 
   /** Prepares the next segment when this one is half full; switches to it when this one is full. */
-  private void advance() throws IOException {
+  private void rollSegmentIfDue() throws IOException {
     Segment active = writer.segment();
     if (active.end() >= prepareAt) {
       reserved.reserve();
       long slack = options.segmentBytes() / SLACK_DIVISOR;
       allocator.prepare(
-          active.sequence + 1,
-          LogFormat.align(options.segmentBytes() + slack),
-          active.zerosAhead());
+          active.sequence + 1, LogFormat.align(options.segmentBytes() + slack), active.zeroFill());
       prepareAt = active.end() + Math.max(1, options.segmentBytes() / RETRY_DIVISOR);
     }
     if (active.end() < options.segmentBytes()) {
@@ -385,7 +383,7 @@ public final class WriteAheadLog implements AutoCloseable {
     }
   }
 
-  UncheckedIOException poisoned(IOException cause) {
+  UncheckedIOException poison(IOException cause) {
     failure = cause;
     return new UncheckedIOException(cause);
   }

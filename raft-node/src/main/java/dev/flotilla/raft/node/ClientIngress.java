@@ -37,7 +37,7 @@ final class ClientIngress {
    * whole stored records, which are larger than the commands that created them. A transaction's
    * lock record may have 4.5 MiB and 16,384 keys, regardless of the value size limit.
    */
-  private static final int OWN_EXTRA_BYTES = 6 << 20;
+  private static final int INTERNAL_EXTRA_BYTES = 6 << 20;
 
   /**
    * The request limits and the roll call handler of a hosted group.
@@ -48,10 +48,10 @@ final class ClientIngress {
       int maxCommandBytes,
       BiPredicate<byte[], Boolean> acceptsLarge,
       InflightLimit.Share inflight,
-      Consumer<ClientCall> rollCalls) {
+      Consumer<ClientCall> rollCallHandler) {
 
-    boolean hasRoomFor(ClientCall call, boolean own) {
-      return call.bytes() - (own ? OWN_EXTRA_BYTES : 0) <= maxCommandBytes
+    boolean acceptsSizeOf(ClientCall call, boolean internal) {
+      return call.bytes() - (internal ? INTERNAL_EXTRA_BYTES : 0) <= maxCommandBytes
           || acceptsLarge.test(call.body().toByteArray(), call.kind() == ClientCall.Kind.COMMAND);
     }
   }
@@ -87,16 +87,16 @@ final class ClientIngress {
   /**
    * Queues or refuses each request of a batch.
    *
-   * @param own whether the requests come from the control plane instead of a client, and may be
-   *     privileged
+   * @param internal whether the requests come from the control plane instead of a client, and may
+   *     be privileged
    */
-  void submit(ClientChannel channel, RequestBatch batch, boolean own) {
+  void submit(ClientChannel channel, RequestBatch batch, boolean internal) {
     long nowNanos = clock.nanoTime();
     List<ClientCall> calls = new ArrayList<>(batch.getRequestsCount());
     for (Request request : batch.getRequestsList()) {
-      ClientCall call = call(channel, request, nowNanos);
-      if (own) {
-        call.markOwn();
+      ClientCall call = newCall(channel, request, nowNanos);
+      if (internal) {
+        call.markInternal();
       }
       Group group = groups.get(request.getGroup());
       if (request.getBodyCase() == Request.BodyCase.BODY_NOT_SET) {
@@ -106,16 +106,16 @@ final class ClientIngress {
             "the request holds neither a command nor a query");
       } else if (group == null) {
         refuse(call, ErrorCode.ERROR_CODE_UNKNOWN_GROUP, NOT_HOSTED);
-      } else if (!group.hasRoomFor(call, own)) {
+      } else if (!group.acceptsSizeOf(call, internal)) {
         refuse(
             call,
             ErrorCode.ERROR_CODE_TOO_LARGE,
             "a command or query may have " + group.maxCommandBytes() + " bytes");
-      } else if (!call.enter(group.inflight())) {
+      } else if (!call.tryAcquire(group.inflight())) {
         metrics.requestsOverloaded.incrementAndGet();
         refuse(call, ErrorCode.ERROR_CODE_OVERLOADED, "too many requests wait for this node");
       } else if (call.kind() == ClientCall.Kind.ROLL_CALL) {
-        group.rollCalls().accept(call);
+        group.rollCallHandler().accept(call);
       } else {
         calls.add(call);
       }
@@ -131,7 +131,7 @@ final class ClientIngress {
     }
   }
 
-  private ClientCall call(ClientChannel channel, Request request, long nowNanos) {
+  private ClientCall newCall(ClientChannel channel, Request request, long nowNanos) {
     long timeoutMillis =
         request.getTimeoutMillis() == 0
             ? limits.defaultTimeoutMillis()

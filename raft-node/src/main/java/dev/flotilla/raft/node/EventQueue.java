@@ -19,16 +19,16 @@ import java.util.List;
  * work that the loop started.
  */
 public final class EventQueue implements ApplyEvent.Listener {
-  static final long PASS_PEER_BYTES = 8L << 20;
+  static final long MAX_PEER_BYTES_PER_PASS = 8L << 20;
 
-  static final int PASS_REQUESTS = 4_096;
+  static final int MAX_REQUESTS_PER_PASS = 4_096;
 
-  static final long PASS_REQUEST_BYTES = 4L << 20;
+  static final long MAX_REQUEST_BYTES_PER_PASS = 4L << 20;
 
   private static final int MAX_ADMIN_REQUESTS = 256;
 
   /** A peer's batch, decoded. */
-  record PeerBatch(int from, PeerReport report, List<Addressed> messages, long bytes) {}
+  record PeerBatch(int from, PeerReport report, List<GroupMessage> messages, long bytes) {}
 
   /**
    * A Raft message for one group.
@@ -36,17 +36,17 @@ public final class EventQueue implements ApplyEvent.Listener {
    * @param incarnation the sending replica's random id, or 0 if unknown
    * @param groupMillis the group's replicated wall-clock time at the sender, or 0 if unknown
    */
-  record Addressed(int group, Message message, long incarnation, long groupMillis) {}
+  record GroupMessage(int group, Message message, long incarnation, long groupMillis) {}
 
   /** A reusable holder for the input of one pass. */
-  static final class Delivery {
-    final ArrayList<ApplyEvent> applies = new ArrayList<>();
+  static final class PassInput {
+    final ArrayList<ApplyEvent> applyEvents = new ArrayList<>();
     final ArrayDeque<LoopEvent> events = new ArrayDeque<>();
     final ArrayList<PeerBatch> peers = new ArrayList<>();
     final ArrayList<ClientCall> calls = new ArrayList<>();
 
     void clear() {
-      applies.clear();
+      applyEvents.clear();
       events.clear();
       peers.clear();
       calls.clear();
@@ -54,7 +54,7 @@ public final class EventQueue implements ApplyEvent.Listener {
   }
 
   private final long maxPeerBytes;
-  private final ArrayDeque<ApplyEvent> applies = new ArrayDeque<>();
+  private final ArrayDeque<ApplyEvent> applyEvents = new ArrayDeque<>();
   private final ArrayDeque<LoopEvent> events = new ArrayDeque<>();
   private final ArrayDeque<PeerBatch> peers = new ArrayDeque<>();
   private final ArrayDeque<ClientCall> calls = new ArrayDeque<>();
@@ -84,13 +84,13 @@ public final class EventQueue implements ApplyEvent.Listener {
   }
 
   /** Returns whether a batch of this size fits. Called before the batch is decoded. */
-  synchronized boolean hasRoomForPeer(long bytes) {
+  synchronized boolean hasCapacityForPeer(long bytes) {
     return !closed && (peerBytes == 0 || peerBytes + bytes <= maxPeerBytes);
   }
 
   boolean offerPeer(PeerBatch batch) {
     synchronized (this) {
-      if (!hasRoomForPeer(batch.bytes())) {
+      if (!hasCapacityForPeer(batch.bytes())) {
         return false;
       }
       peers.add(batch);
@@ -109,7 +109,7 @@ public final class EventQueue implements ApplyEvent.Listener {
   /** Queues an event without waking the event loop. */
   @Override
   public synchronized void onQuietEvent(ApplyEvent event) {
-    applies.add(event);
+    applyEvents.add(event);
   }
 
   void add(LoopEvent event) {
@@ -120,7 +120,7 @@ public final class EventQueue implements ApplyEvent.Listener {
   }
 
   /** Queues an admin request. Returns false if too many are waiting or the node has stopped. */
-  boolean ask(LoopEvent request) {
+  boolean offerAdmin(LoopEvent request) {
     synchronized (this) {
       if (closed || adminRequests >= MAX_ADMIN_REQUESTS) {
         return false;
@@ -132,31 +132,32 @@ public final class EventQueue implements ApplyEvent.Listener {
     return true;
   }
 
-  synchronized void drainInto(Delivery delivery) {
-    delivery.applies.addAll(applies);
-    applies.clear();
-    delivery.events.addAll(events);
+  synchronized void drainInto(PassInput input) {
+    input.applyEvents.addAll(applyEvents);
+    applyEvents.clear();
+    input.events.addAll(events);
     events.clear();
     adminRequests = 0;
     long bytes = 0;
-    while (!peers.isEmpty() && (bytes == 0 || bytes + peers.peek().bytes() <= PASS_PEER_BYTES)) {
+    while (!peers.isEmpty()
+        && (bytes == 0 || bytes + peers.peek().bytes() <= MAX_PEER_BYTES_PER_PASS)) {
       PeerBatch batch = peers.remove();
       bytes += batch.bytes();
-      delivery.peers.add(batch);
+      input.peers.add(batch);
     }
     peerBytes -= bytes;
     bytes = 0;
     while (!calls.isEmpty()
-        && delivery.calls.size() < PASS_REQUESTS
-        && (bytes == 0 || bytes + calls.peek().bytes() <= PASS_REQUEST_BYTES)) {
+        && input.calls.size() < MAX_REQUESTS_PER_PASS
+        && (bytes == 0 || bytes + calls.peek().bytes() <= MAX_REQUEST_BYTES_PER_PASS)) {
       ClientCall call = calls.remove();
       bytes += call.bytes();
-      delivery.calls.add(call);
+      input.calls.add(call);
     }
   }
 
   synchronized boolean isEmpty() {
-    return applies.isEmpty() && events.isEmpty() && peers.isEmpty() && calls.isEmpty();
+    return applyEvents.isEmpty() && events.isEmpty() && peers.isEmpty() && calls.isEmpty();
   }
 
   /** Refuses further input from outside. Queued events stay for a last {@link #drainInto}. */

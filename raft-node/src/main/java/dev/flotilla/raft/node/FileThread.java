@@ -15,10 +15,10 @@ public final class FileThread implements BackgroundWork, AutoCloseable {
    */
   private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
 
-  private final AgentRunner thread;
+  private final PollingThread thread;
 
   public FileThread(String name, Consumer<Throwable> onFailure) {
-    this.thread = new AgentRunner(name, this::pass, onFailure);
+    this.thread = new PollingThread(name, this::runTasks, onFailure);
     thread.start();
   }
 
@@ -30,7 +30,7 @@ public final class FileThread implements BackgroundWork, AutoCloseable {
     thread.wake();
   }
 
-  private long pass() {
+  private long runTasks() {
     for (Runnable task = poll(); task != null; task = poll()) {
       task.run();
     }

@@ -26,14 +26,14 @@ sealed interface LoopEvent {
    * @param groups the replicas to include; null for all
    */
   record StatusRequested(
-      @Nullable Set<Integer> groups, boolean stateHash, CompletableFuture<NodeStatus> answer)
+      @Nullable Set<Integer> groups, boolean stateHash, CompletableFuture<NodeStatus> future)
       implements LoopEvent {}
 
   /** Requests the group's leader. The future completes as soon as a leader is known. */
-  record LeaderRequested(int group, CompletableFuture<Integer> answer) implements LoopEvent {}
+  record LeaderRequested(int group, CompletableFuture<Integer> future) implements LoopEvent {}
 
   record TransferRequested(
-      TransferLeadershipRequest request, CompletableFuture<TransferLeadershipReply> answer)
+      TransferLeadershipRequest request, CompletableFuture<TransferLeadershipReply> future)
       implements LoopEvent {}
 
   record ChangeRequested(ChangeMembersRequest request, MemberChangeListener listener)
@@ -54,7 +54,8 @@ sealed interface LoopEvent {
    * Requests that a replica be bootstrapped from a seed: an initial state that was uploaded to the
    * node, as in a restore.
    */
-  record FoundRequested(ReplicaSpec spec, CompletableFuture<Boolean> done) implements LoopEvent {}
+  record SeedBootstrapRequested(ReplicaSpec spec, CompletableFuture<Boolean> done)
+      implements LoopEvent {}
 
   record BootstrapRequested(CompletableFuture<Boolean> done) implements LoopEvent {}
 

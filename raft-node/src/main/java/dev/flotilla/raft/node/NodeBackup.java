@@ -72,7 +72,7 @@ final class NodeBackup implements BackupHandler {
 
   @Override
   public CompletableFuture<ReleaseReply> release(ReleaseRequest request) {
-    return onLoop(() -> releaseAll(request.getConfirmList())).thenCompose(NodeBackup::joined);
+    return onLoop(() -> releaseAll(request.getConfirmList())).thenCompose(NodeBackup::combine);
   }
 
   private List<CompletableFuture<Confirmation>> releaseAll(List<LogEnd> ends) {
@@ -88,7 +88,8 @@ final class NodeBackup implements BackupHandler {
     return confirmations;
   }
 
-  private static CompletableFuture<ReleaseReply> joined(List<CompletableFuture<Confirmation>> all) {
+  private static CompletableFuture<ReleaseReply> combine(
+      List<CompletableFuture<Confirmation>> all) {
     return CompletableFuture.allOf(all.toArray(CompletableFuture<?>[]::new))
         .thenApply(_ ->
             ReleaseReply.newBuilder()
@@ -109,11 +110,11 @@ final class NodeBackup implements BackupHandler {
     return inspect(
             request.getGroup(),
             machine -> new Applied(machine.applied().index(), machine.stateHash()))
-        .thenCompose(applied -> onLoop(() -> page(request, applied)));
+        .thenCompose(applied -> onLoop(() -> readPage(request, applied)));
   }
 
-  private LogPage page(ReadLogRequest request, Applied applied) {
-    Replica replica = working(request.getGroup());
+  private LogPage readPage(ReadLogRequest request, Applied applied) {
+    Replica replica = requireWorkingReplica(request.getGroup());
     long from = request.getFromIndex();
     long base = replica.status().base().index();
     if (from <= base) {
@@ -121,9 +122,9 @@ final class NodeBackup implements BackupHandler {
           Reason.COMPACTED, "has compacted the log of " + replica.name + " up to " + base);
     }
     LogPage.Builder page =
-        LogPage.newBuilder().setAppliedIndex(applied.index()).setFromLeader(replica.leads());
+        LogPage.newBuilder().setAppliedIndex(applied.index()).setFromLeader(replica.isLeader());
     long next = from;
-    for (Entry entry : replica.committed(from, applied.index(), request.getMaxBytes())) {
+    for (Entry entry : replica.readCommitted(from, applied.index(), request.getMaxBytes())) {
       page.addEntries(MessageCodec.encode(entry));
       next++;
     }
@@ -155,9 +156,9 @@ final class NodeBackup implements BackupHandler {
   }
 
   @Override
-  public void keepLog(String agent, Map<Integer, Long> archived, long forMillis) {
-    long untilNanos = context.clock.nanoTime() + TimeUnit.MILLISECONDS.toNanos(forMillis);
-    context.retention.keep(agent, archived, untilNanos);
+  public void keepLog(String agent, Map<Integer, Long> archived, long durationMillis) {
+    long untilNanos = context.clock.nanoTime() + TimeUnit.MILLISECONDS.toNanos(durationMillis);
+    context.retention.renew(agent, archived, untilNanos);
   }
 
   @Override
@@ -167,7 +168,7 @@ final class NodeBackup implements BackupHandler {
 
   @Override
   public void showTargets(Map<String, TargetRecord> targets, int clockGroup) {
-    context.retention.show(targets, clockGroup);
+    context.retention.setTargets(targets, clockGroup);
   }
 
   @Override
@@ -176,7 +177,9 @@ final class NodeBackup implements BackupHandler {
         Optional.ofNullable(replicas.get(group))
             .map(replica ->
                 new GroupTime(
-                    replica.cuts.groupMillis(), replica.leads(), replica.cuts.timeAheadMillis())));
+                    replica.cuts.groupMillis(),
+                    replica.isLeader(),
+                    replica.cuts.timeAheadMillis())));
   }
 
   /**
@@ -184,16 +187,17 @@ final class NodeBackup implements BackupHandler {
    * which knows whether the group is open.
    */
   private <T> CompletableFuture<T> inspect(int group, Function<StateMachine, T> action) {
-    CompletableFuture<T> answer = new CompletableFuture<>();
+    CompletableFuture<T> future = new CompletableFuture<>();
     return onLoop(
             () -> {
-              context.applier.submit(new ApplierWork.Visit<>(working(group).group, action, answer));
+              context.applier.submit(
+                  new ApplierWork.Visit<>(requireWorkingReplica(group).group, action, future));
               return true;
             })
-        .thenCompose(_ -> answer);
+        .thenCompose(_ -> future);
   }
 
-  private Replica working(int group) {
+  private Replica requireWorkingReplica(int group) {
     Replica replica = replicas.get(group);
     if (replica == null || replica.failure() != null) {
       throw refusal(Reason.UNAVAILABLE, "has no working replica of group " + group);
@@ -202,26 +206,26 @@ final class NodeBackup implements BackupHandler {
   }
 
   private <T> CompletableFuture<T> onLoop(Supplier<T> action) {
-    CompletableFuture<T> answer = new CompletableFuture<>();
+    CompletableFuture<T> future = new CompletableFuture<>();
     Runnable run =
         () -> {
           try {
-            answer.complete(action.get());
+            future.complete(action.get());
           } catch (BackupRefusedException e) {
-            answer.completeExceptionally(e);
+            future.completeExceptionally(e);
           }
         };
     Runnable refuse =
         () ->
-            answer.completeExceptionally(
+            future.completeExceptionally(
                 refusal(Reason.UNAVAILABLE, "has stopped or is overloaded"));
-    if (!queue.ask(new LoopEvent.BackupRequested(run, refuse))) {
+    if (!queue.offerAdmin(new LoopEvent.BackupRequested(run, refuse))) {
       refuse.run();
     }
-    return answer;
+    return future;
   }
 
-  private BackupRefusedException refusal(Reason reason, String predicate) {
-    return new BackupRefusedException(reason, context.options.name() + " " + predicate);
+  private BackupRefusedException refusal(Reason reason, String problem) {
+    return new BackupRefusedException(reason, context.options.name() + " " + problem);
   }
 }

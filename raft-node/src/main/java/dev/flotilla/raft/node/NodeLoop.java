@@ -45,7 +45,7 @@ public final class NodeLoop {
    */
   private static final int MAX_SYNCS_PER_PASS = 4;
 
-  private static final long WAL_LIMIT_EVERY_NANOS = 1_000_000_000L;
+  private static final long WAL_CHECK_INTERVAL_NANOS = 1_000_000_000L;
 
   /**
    * The period in which a node must write less than the segment size divided by {@link
@@ -67,17 +67,17 @@ public final class NodeLoop {
   private final WriteAheadLog wal;
   private final SortedMap<Integer, Replica> replicas;
   private final ActiveReplicas active;
-  private final ReplicaSet hosted;
+  private final ReplicaSet replicaSet;
   private final StatusReport report;
   private final FatalHandler fatal;
   private final LeadershipTransfers transfers = new LeadershipTransfers();
   private final MembershipChanges changes;
   private final List<LoopEvent.LeaderRequested> leaderRequests = new ArrayList<>();
   private final PeerSet peerSet;
-  private final EventQueue.Delivery delivery = new EventQueue.Delivery();
-  private final List<Replica> gathering = new ArrayList<>();
+  private final EventQueue.PassInput input = new EventQueue.PassInput();
+  private final List<Replica> replicasWithRequests = new ArrayList<>();
   private @Nullable ShutdownDrain drain;
-  private long walLimitNanos;
+  private long nextWalCheckNanos;
   private long quietCheckNanos;
   private long writtenAtQuietCheck;
   private boolean quiet;
@@ -88,26 +88,26 @@ public final class NodeLoop {
   private long keepAliveNanos;
   private boolean stopped;
 
-  /** Creates the loop; {@code incarnation} is the random id of the node's data directory. */
+  /** Creates the loop; {@code nodeIncarnation} is the random id of the node's data directory. */
   NodeLoop(
       ReplicaContext context,
       EventQueue queue,
       WriteAheadLog wal,
-      ReplicaSet hosted,
-      long incarnation,
+      ReplicaSet replicaSet,
+      long nodeIncarnation,
       FatalHandler fatal) {
     this.context = context;
     this.queue = queue;
-    this.hosted = hosted;
-    this.replicas = hosted.open;
+    this.replicaSet = replicaSet;
+    this.replicas = replicaSet.open;
     this.active = context.active;
-    this.changes = hosted.changes;
-    this.peerSet = hosted.peers;
+    this.changes = replicaSet.changes;
+    this.peerSet = replicaSet.peers;
     this.wal = wal;
-    this.report = new StatusReport(context, wal, incarnation);
+    this.report = new StatusReport(context, wal, nodeIncarnation);
     this.fatal = fatal;
-    this.walLimitNanos = context.nowNanos;
-    quietCheckNanos = walLimitNanos + QUIET_NANOS;
+    this.nextWalCheckNanos = context.nowNanos;
+    quietCheckNanos = nextWalCheckNanos + QUIET_NANOS;
     this.sealNanos = context.nowNanos;
     this.keepAliveNanos = context.nowNanos;
   }
@@ -143,15 +143,15 @@ public final class NodeLoop {
     }
     long startedNanos = context.clock.nanoTime();
     context.nowNanos = startedNanos;
-    queue.drainInto(delivery);
+    queue.drainInto(input);
     try {
       checkDisk();
-      delivery.applies.forEach(this::handle);
+      input.applyEvents.forEach(this::handle);
       handleEvents();
-      delivery.peers.forEach(this::receive);
+      input.peers.forEach(this::receive);
       active.addDue(context.nowNanos);
       active.forEach(Replica::tick);
-      takeCalls();
+      dispatchCalls();
       active.forEach(Replica::proposeWake);
       changes.advance();
       sendKeepAlives();
@@ -170,11 +170,11 @@ public final class NodeLoop {
       stop(INTERNAL_ERROR, "this node failed", e);
       return Long.MAX_VALUE;
     } finally {
-      delivery.clear();
-      gathering.clear();
+      input.clear();
+      replicasWithRequests.clear();
     }
-    transfers.finish(context.nowNanos);
-    leaderRequests.removeIf(this::answerLeader);
+    transfers.completeFinished(context.nowNanos);
+    leaderRequests.removeIf(this::tryCompleteLeaderRequest);
     if (drain != null) {
       drain.advance();
     }
@@ -188,31 +188,31 @@ public final class NodeLoop {
    * can refuse the rest after a failure.
    */
   private void handleEvents() {
-    while (!delivery.events.isEmpty()) {
+    while (!input.events.isEmpty()) {
       // These events are rare and may affect any replica, so this pass visits all replicas.
       active.addAll();
-      handle(delivery.events.getFirst());
-      delivery.events.removeFirst();
+      handle(input.events.getFirst());
+      input.events.removeFirst();
     }
   }
 
   private void handle(ApplyEvent event) {
     switch (event) {
-      case ApplyEvent.OfReplica ofReplica -> {
+      case ApplyEvent.OfReplica replicaEvent -> {
         // Ignore late results for a replica that has been closed.
-        if (replicas.containsKey(ofReplica.group())) {
-          replica(ofReplica.group()).handle(ofReplica);
+        if (replicas.containsKey(replicaEvent.group())) {
+          replica(replicaEvent.group()).handle(replicaEvent);
         }
       }
       case ApplyEvent.StorageFailed failed -> {
         if (replicas.containsKey(failed.damagedGroup())) {
-          replica(failed.damagedGroup()).folder.markStateDamaged();
+          replica(failed.damagedGroup()).directory.markStateDamaged();
         }
-        throw new StorageFailure(failed.doing(), failed.cause());
+        throw new StorageFailure(failed.operation(), failed.cause());
       }
       case ApplyEvent.Drained drained -> {
         if (drain != null) {
-          drain.flushed();
+          drain.onFlushed();
         }
       }
     }
@@ -224,16 +224,17 @@ public final class NodeLoop {
       case LoopEvent.StatusRequested requested -> status(requested);
       case LoopEvent.LeaderRequested requested -> leaderRequests.add(requested);
       case LoopEvent.TransferRequested requested ->
-          transfers.start(requested.request(), requested.answer(), replicas, context.nowNanos);
+          transfers.start(requested.request(), requested.future(), replicas, context.nowNanos);
       case LoopEvent.ChangeRequested requested ->
           changes.start(requested.request(), requested.listener(), replicas);
-      case LoopEvent.OpenRequested requested -> hosted.open(requested.spec(), requested.done());
+      case LoopEvent.OpenRequested requested -> replicaSet.open(requested.spec(), requested.done());
       case LoopEvent.DeleteRequested requested ->
-          hosted.delete(requested.group(), requested.incarnation(), requested.done());
-      case LoopEvent.FoundRequested requested -> hosted.found(requested.spec(), requested.done());
-      case LoopEvent.BootstrapRequested requested -> hosted.bootstrap(requested.done());
+          replicaSet.delete(requested.group(), requested.incarnation(), requested.done());
+      case LoopEvent.SeedBootstrapRequested requested ->
+          replicaSet.bootstrapFromSeed(requested.spec(), requested.done());
+      case LoopEvent.BootstrapRequested requested -> replicaSet.bootstrap(requested.done());
       case LoopEvent.CopyRequested requested ->
-          ReplicaCopier.start(context, queue, wal, hosted, requested);
+          ReplicaCopier.start(context, queue, wal, replicaSet, requested);
       case LoopEvent.BackupRequested requested -> requested.run().run();
       case LoopEvent.StepDone step -> step.next().run();
       case LoopEvent.AddressesChanged changed -> {
@@ -253,7 +254,7 @@ public final class NodeLoop {
   }
 
   private void receive(EventQueue.PeerBatch batch) {
-    context.heard(batch.from(), batch.report());
+    context.recordReport(batch.from(), batch.report());
     if (batch.report().keepAlive()) {
       Input alive = new Input.PeerAlive(batch.from());
       for (Replica replica : replicas.values()) {
@@ -262,12 +263,13 @@ public final class NodeLoop {
         }
       }
     }
-    for (EventQueue.Addressed addressed : batch.messages()) {
-      Replica replica = replicas.get(addressed.group());
+    for (EventQueue.GroupMessage groupMessage : batch.messages()) {
+      Replica replica = replicas.get(groupMessage.group());
       if (replica == null) {
         context.metrics.peerMessagesRefused.incrementAndGet();
       } else {
-        replica.receive(addressed.message(), addressed.incarnation(), addressed.groupMillis());
+        replica.receive(
+            groupMessage.message(), groupMessage.incarnation(), groupMessage.groupMillis());
       }
     }
   }
@@ -276,26 +278,26 @@ public final class NodeLoop {
    * Dispatches the client requests. A group's requests of one pass share one log entry and one
    * ReadIndex round.
    */
-  private void takeCalls() {
-    for (ClientCall call : delivery.calls) {
+  private void dispatchCalls() {
+    for (ClientCall call : input.calls) {
       Replica replica = replicas.get(call.group());
       if (replica == null) {
         context.replies.notApplied(
             call, ErrorCode.ERROR_CODE_UNKNOWN_GROUP, ClientIngress.NOT_HOSTED);
         continue;
       }
-      boolean first = !replica.hasGathered();
-      replica.take(call);
-      if (first && replica.hasGathered()) {
-        gathering.add(replica);
+      boolean first = !replica.hasBatched();
+      replica.addRequest(call);
+      if (first && replica.hasBatched()) {
+        replicasWithRequests.add(replica);
       }
     }
-    gathering.forEach(Replica::submitGathered);
+    replicasWithRequests.forEach(Replica::submitBatched);
   }
 
   private void peerDisconnected(int node) {
     for (Replica replica : replicas.values()) {
-      if (replica.has(node)) {
+      if (replica.hasMember(node)) {
         replica.step(new Input.PeerUnreachable(node, context.isColderThan(node)));
       }
     }
@@ -316,13 +318,13 @@ public final class NodeLoop {
     for (int syncs = 0; wal.isDirty() && syncs < MAX_SYNCS_PER_PASS; syncs++) {
       context.peers.sendImmediate();
       sync();
-      active.forEach(Replica::durable);
+      active.forEach(Replica::onDurable);
     }
     if (wal.isDirty()) {
       context.peers.sendImmediate();
     } else {
       context.peers.sendAll();
-      hosted.durable();
+      replicaSet.onDurable();
     }
   }
 
@@ -365,17 +367,17 @@ public final class NodeLoop {
 
   /** Limits the size of the node's log, whatever the limits of each group (hazard H53). */
   private void enforceWalLimit() {
-    if (context.nowNanos - walLimitNanos < 0) {
+    if (context.nowNanos - nextWalCheckNanos < 0) {
       return;
     }
-    walLimitNanos = context.nowNanos + WAL_LIMIT_EVERY_NANOS;
+    nextWalCheckNanos = context.nowNanos + WAL_CHECK_INTERVAL_NANOS;
     context.metrics.walWrittenBytes.set(wal.writtenBytes());
     if (context.nowNanos - quietCheckNanos >= 0) {
       quietCheckNanos = context.nowNanos + QUIET_NANOS;
       quiet = wal.writtenBytes() - writtenAtQuietCheck < segmentBytes() / QUIET_DIVISOR;
       writtenAtQuietCheck = wal.writtenBytes();
       if (quiet) {
-        replicas.values().forEach(replica -> replica.compaction.startPastSnapshot());
+        replicas.values().forEach(replica -> replica.compaction.startIfSnapshotIsStale());
       }
     }
     quiet &= wal.writtenBytes() - writtenAtQuietCheck < segmentBytes() / QUIET_DIVISOR;
@@ -385,7 +387,7 @@ public final class NodeLoop {
     if (size <= (quiet ? Math.min(limit, 2 * segmentBytes()) : limit)) {
       return;
     }
-    replicas.values().forEach(replica -> replica.compaction.yieldToLimit(size - limit));
+    replicas.values().forEach(replica -> replica.compaction.dropRetentionIfNeeded(size - limit));
     Optional<Integer> holder = wal.groupHoldingOldestSegment();
     if (holder.isPresent() && replicas.containsKey(holder.get())) {
       replica(holder.get()).compaction.startNow(size > limit);
@@ -398,33 +400,34 @@ public final class NodeLoop {
 
   private void status(LoopEvent.StatusRequested requested) {
     NodeStatus.Builder status =
-        report.of(requested.groups() == null ? replicas.values() : hosted(requested.groups()));
+        report.build(
+            requested.groups() == null ? replicas.values() : hostedReplicas(requested.groups()));
     if (requested.stateHash()) {
-      context.applier.submit(new ApplierWork.Status(status, requested.answer()));
+      context.applier.submit(new ApplierWork.Status(status, requested.future()));
     } else {
-      requested.answer().complete(status.build());
+      requested.future().complete(status.build());
     }
   }
 
-  private List<Replica> hosted(Set<Integer> groups) {
+  private List<Replica> hostedReplicas(Set<Integer> groups) {
     return groups.stream().filter(replicas::containsKey).map(this::replica).toList();
   }
 
-  private boolean answerLeader(LoopEvent.LeaderRequested requested) {
+  private boolean tryCompleteLeaderRequest(LoopEvent.LeaderRequested requested) {
     Replica replica = replicas.get(requested.group());
     if (replica == null) {
       return requested
-          .answer()
+          .future()
           .completeExceptionally(
               new IllegalArgumentException("group " + requested.group() + " is not hosted here"));
     }
-    return requested.answer().isDone()
-        || (replica.leader() != 0 && requested.answer().complete(replica.leader()));
+    return requested.future().isDone()
+        || (replica.leader() != 0 && requested.future().complete(replica.leader()));
   }
 
   private void startDrain(LoopEvent.DrainRequested requested) {
     if (drain != null) {
-      drain.join(requested.done());
+      drain.addWaiter(requested.done());
     } else {
       drain =
           new ShutdownDrain(context, queue, replicas, requested.deadlineNanos(), requested.done());
@@ -469,20 +472,20 @@ public final class NodeLoop {
       replica.close(error, message);
     }
     do {
-      queue.drainInto(delivery); // adds to what a failed pass has left
-      for (ClientCall call : delivery.calls) {
+      queue.drainInto(input); // adds to what a failed pass has left
+      for (ClientCall call : input.calls) {
         context.replies.notApplied(call, error, message);
       }
-      for (LoopEvent event : delivery.events) {
+      for (LoopEvent event : input.events) {
         refuse(event, message);
       }
-      delivery.clear();
+      input.clear();
     } while (!queue.isEmpty());
     leaderRequests.forEach(requested -> refuse(requested, message));
     leaderRequests.clear();
     transfers.close();
     changes.close();
-    hosted.abandon(message);
+    replicaSet.abandon(message);
     if (drain != null) {
       drain.finish();
     }
@@ -500,12 +503,13 @@ public final class NodeLoop {
           log.warn("the listener of a membership change failed", e);
         }
       }
-      case LoopEvent.StatusRequested requested -> requested.answer().completeExceptionally(stopped);
-      case LoopEvent.LeaderRequested requested -> requested.answer().completeExceptionally(stopped);
+      case LoopEvent.StatusRequested requested -> requested.future().completeExceptionally(stopped);
+      case LoopEvent.LeaderRequested requested -> requested.future().completeExceptionally(stopped);
       case LoopEvent.TransferRequested requested ->
-          requested.answer().completeExceptionally(stopped);
+          requested.future().completeExceptionally(stopped);
       case LoopEvent.DrainRequested requested -> requested.done().completeExceptionally(stopped);
-      case LoopEvent.FoundRequested requested -> requested.done().completeExceptionally(stopped);
+      case LoopEvent.SeedBootstrapRequested requested ->
+          requested.done().completeExceptionally(stopped);
       case LoopEvent.OpenRequested requested -> requested.done().completeExceptionally(stopped);
       case LoopEvent.DeleteRequested requested -> requested.done().completeExceptionally(stopped);
       case LoopEvent.BootstrapRequested requested ->

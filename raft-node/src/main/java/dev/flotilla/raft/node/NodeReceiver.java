@@ -39,16 +39,16 @@ final class NodeReceiver implements Transport.Receiver {
   @Override
   public void onMessages(int fromNode, MessageBatch batch) {
     long bytes = batch.getSerializedSize();
-    if (!queue.hasRoomForPeer(bytes)) {
+    if (!queue.hasCapacityForPeer(bytes)) {
       metrics.peerBatchesDropped.incrementAndGet();
       return;
     }
-    List<EventQueue.Addressed> messages = new ArrayList<>(batch.getMessagesCount());
+    List<EventQueue.GroupMessage> messages = new ArrayList<>(batch.getMessagesCount());
     for (RaftMessage encoded : batch.getMessagesList()) {
       Optional<Message> message = MessageCodec.decode(fromNode, options.node(), encoded);
       if (message.isPresent()) {
         messages.add(
-            new EventQueue.Addressed(
+            new EventQueue.GroupMessage(
                 encoded.getGroup(),
                 message.get(),
                 encoded.getIncarnation(),

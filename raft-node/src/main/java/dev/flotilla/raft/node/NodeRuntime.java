@@ -196,13 +196,13 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
 
   @Override
   public CompletableFuture<Boolean> openReplica(ReplicaSpec spec) {
-    return ask(done -> new LoopEvent.OpenRequested(spec, done));
+    return enqueue(done -> new LoopEvent.OpenRequested(spec, done));
   }
 
   /** Bootstraps a replica from an initial state that was uploaded to this node. */
   @Override
   public CompletableFuture<Boolean> foundReplica(ReplicaSpec spec) {
-    return ask(done -> new LoopEvent.FoundRequested(spec, done));
+    return enqueue(done -> new LoopEvent.SeedBootstrapRequested(spec, done));
   }
 
   @Override
@@ -214,17 +214,18 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
 
   @Override
   public CompletableFuture<Boolean> deleteReplica(int group, long replicaIncarnation) {
-    return ask(done -> new LoopEvent.DeleteRequested(group, replicaIncarnation, done));
+    return enqueue(done -> new LoopEvent.DeleteRequested(group, replicaIncarnation, done));
   }
 
   @Override
   public CompletableFuture<ReplicaCopy> copyReplica(int group, boolean stateOnly) {
-    return ask(done -> new LoopEvent.CopyRequested(group, stateOnly, null, done));
+    return enqueue(done -> new LoopEvent.CopyRequested(group, stateOnly, null, done));
   }
 
   @Override
-  public CompletableFuture<ReplicaCopy> stopReplica(ReplicaCopy read) {
-    return ask(done -> new LoopEvent.CopyRequested(read.getGroup(), false, read, done));
+  public CompletableFuture<ReplicaCopy> stopReplica(ReplicaCopy earlierCopy) {
+    return enqueue(
+        done -> new LoopEvent.CopyRequested(earlierCopy.getGroup(), false, earlierCopy, done));
   }
 
   @Override
@@ -234,23 +235,23 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
 
   @Override
   public CompletableFuture<NodeStatus> status(boolean stateHash) {
-    return ask(answer -> new LoopEvent.StatusRequested(null, stateHash, answer));
+    return enqueue(future -> new LoopEvent.StatusRequested(null, stateHash, future));
   }
 
   @Override
   public CompletableFuture<NodeStatus> statusOf(Set<Integer> groups) {
-    return ask(answer -> new LoopEvent.StatusRequested(groups, false, answer));
+    return enqueue(future -> new LoopEvent.StatusRequested(groups, false, future));
   }
 
   @Override
   public CompletableFuture<Integer> leaderOf(int group) {
-    return ask(answer -> new LoopEvent.LeaderRequested(group, answer));
+    return enqueue(future -> new LoopEvent.LeaderRequested(group, future));
   }
 
   @Override
   public CompletableFuture<Boolean> bootstrap() {
-    CompletableFuture<Boolean> founded = ask(LoopEvent.BootstrapRequested::new);
-    return founded.thenApply(changed -> {
+    CompletableFuture<Boolean> bootstrapped = enqueue(LoopEvent.BootstrapRequested::new);
+    return bootstrapped.thenApply(changed -> {
       if (changed) {
         bootstrapRequested.complete(null);
       }
@@ -266,12 +267,12 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
   @Override
   public CompletableFuture<TransferLeadershipReply> transferLeadership(
       TransferLeadershipRequest request) {
-    return ask(answer -> new LoopEvent.TransferRequested(request, answer));
+    return enqueue(future -> new LoopEvent.TransferRequested(request, future));
   }
 
   @Override
   public void changeMembers(ChangeMembersRequest request, MemberChangeListener listener) {
-    if (!queue.ask(new LoopEvent.ChangeRequested(request, listener))) {
+    if (!queue.offerAdmin(new LoopEvent.ChangeRequested(request, listener))) {
       listener.progress(
           MembershipChanges.refusal(options.name() + " has stopped or is overloaded"));
     }
@@ -280,16 +281,16 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
   @Override
   public CompletableFuture<Void> drain(long timeoutMillis) {
     long deadlineNanos = env.clock().nanoTime() + timeoutMillis * NANOS_PER_MILLI;
-    return ask(done -> new LoopEvent.DrainRequested(deadlineNanos, done));
+    return enqueue(done -> new LoopEvent.DrainRequested(deadlineNanos, done));
   }
 
-  private <T> CompletableFuture<T> ask(Function<CompletableFuture<T>, LoopEvent> newEvent) {
-    CompletableFuture<T> answer = new CompletableFuture<>();
-    if (!queue.ask(newEvent.apply(answer))) {
-      answer.completeExceptionally(
+  private <T> CompletableFuture<T> enqueue(Function<CompletableFuture<T>, LoopEvent> newEvent) {
+    CompletableFuture<T> future = new CompletableFuture<>();
+    if (!queue.offerAdmin(newEvent.apply(future))) {
+      future.completeExceptionally(
           new IllegalStateException(options.name() + " has stopped or is overloaded"));
     }
-    return answer;
+    return future;
   }
 
   /**

@@ -60,7 +60,7 @@ final class PeerSet {
     awaited = awaitedNow;
     invalid = false;
     if (stale) {
-      needed = needed(replicas);
+      needed = computeNeeded(replicas);
     } else if (leaving.isEmpty()) {
       return;
     }
@@ -86,13 +86,13 @@ final class PeerSet {
     return needed.keySet();
   }
 
-  private SortedMap<Integer, String> needed(Collection<Replica> replicas) {
+  private SortedMap<Integer, String> computeNeeded(Collection<Replica> replicas) {
     SortedMap<Integer, String> nodes = new TreeMap<>();
     for (Replica replica : replicas) {
       for (Map.Entry<Integer, Member> contact : replica.members.contacts().entrySet()) {
         nodes.merge(
             contact.getKey(),
-            addresses.of(contact.getKey(), contact.getValue().address()),
+            addresses.resolve(contact.getKey(), contact.getValue().address()),
             (one, other) -> one.isEmpty() ? other : one);
       }
       if (!replica.isMember()) {
@@ -100,7 +100,7 @@ final class PeerSet {
       }
     }
     for (int node : awaited) {
-      String address = addresses.of(node, "");
+      String address = addresses.resolve(node, "");
       if (!address.isEmpty()) {
         nodes.putIfAbsent(node, address);
       }

@@ -33,7 +33,7 @@ final class ReplicaCopier {
 
   private final ReplicaContext context;
   private final EventQueue queue;
-  private final ReplicaSet hosted;
+  private final ReplicaSet replicaSet;
   private final Replica replica;
   private final GroupLog log;
   private final ReplicaCopies copies;
@@ -46,13 +46,13 @@ final class ReplicaCopier {
   private ReplicaCopier(
       ReplicaContext context,
       EventQueue queue,
-      ReplicaSet hosted,
+      ReplicaSet replicaSet,
       Replica replica,
       GroupLog log,
       LoopEvent.CopyRequested request) {
     this.context = context;
     this.queue = queue;
-    this.hosted = hosted;
+    this.replicaSet = replicaSet;
     this.replica = replica;
     this.log = log;
     this.copies = new ReplicaCopies(context.env.disk());
@@ -64,15 +64,15 @@ final class ReplicaCopier {
       ReplicaContext context,
       EventQueue queue,
       WriteAheadLog wal,
-      ReplicaSet hosted,
+      ReplicaSet replicaSet,
       LoopEvent.CopyRequested request) {
-    Replica replica = hosted.open.get(request.group());
+    Replica replica = replicaSet.open.get(request.group());
     if (replica == null) {
       request.done().completeExceptionally(refusal("the node has no open replica of the group"));
     } else {
       GroupLog log = wal.group(request.group()).orElseThrow();
-      ReplicaCopier copier = new ReplicaCopier(context, queue, hosted, replica, log, request);
-      copier.attempt(copier::begin);
+      ReplicaCopier copier = new ReplicaCopier(context, queue, replicaSet, replica, log, request);
+      copier.runOrFail(copier::begin);
     }
   }
 
@@ -92,18 +92,19 @@ final class ReplicaCopier {
   }
 
   private void begin() {
-    long incarnation = replica.folder.identity().incarnation();
-    @Nullable ReplicaCopy read = request.stopIfEqualTo();
-    if (read != null
-        && (read.getIncarnation() != incarnation || !ReplicaCopies.endOf(read).equals(end))) {
+    long incarnation = replica.directory.identity().incarnation();
+    @Nullable ReplicaCopy earlierCopy = request.stopIfEqualTo();
+    if (earlierCopy != null
+        && (earlierCopy.getIncarnation() != incarnation
+            || !ReplicaCopies.endOf(earlierCopy).equals(end))) {
       throw refusal("the replica has changed since it was copied");
     }
     copy.setGroup(replica.group)
         .setIncarnation(incarnation)
         .setTerm(log.hardState().term())
         .setCommitIndex(replica.status().commitIndex());
-    long number = context.nowNanos;
-    offLoop(() -> copy.setFolder(copies.begin(replica.group, number)), this::checkpoint);
+    long copyId = context.nowNanos;
+    runInBackground(() -> copy.setFolder(copies.begin(replica.group, copyId)), this::checkpoint);
   }
 
   private void checkpoint() {
@@ -112,7 +113,7 @@ final class ReplicaCopier {
     var _ =
         taken.whenComplete((_, failure) -> {
           if (failure == null) {
-            onLoop(() -> copyFrom(copy.getState().getIndex() + 1));
+            runOnLoop(() -> copyFrom(copy.getState().getIndex() + 1));
           } else {
             fail(failure);
           }
@@ -120,7 +121,7 @@ final class ReplicaCopier {
   }
 
   private boolean checkpoint(StateMachine machine) {
-    AppliedPosition at = machine.checkpoint(ReplicaCopies.stateOf(copy.getFolder()));
+    AppliedPosition at = machine.checkpoint(ReplicaCopies.stateDirectory(copy.getFolder()));
     copy.setState(position(at.term(), at.index())).setStateHash(machine.stateHash());
     return true;
   }
@@ -130,7 +131,7 @@ final class ReplicaCopier {
     // acknowledged all of the entries to clients.
     long last = end.getIndex();
     if (request.stateOnly() || index > last) {
-      offLoop(this::finish, this::finished);
+      runInBackground(this::finish, this::onCopyFinished);
       return;
     }
     if (index <= log.base().index()) {
@@ -144,23 +145,24 @@ final class ReplicaCopier {
       }
       copy.addTermEnds(position(entry.term(), entry.index()));
     }
-    offLoop(() -> copies.append(copy.getFolder(), entries), () -> copyFrom(index + entries.size()));
+    runInBackground(
+        () -> copies.append(copy.getFolder(), entries), () -> copyFrom(index + entries.size()));
   }
 
   private void finish() throws IOException {
-    ReplicaCopy whole = copies.finish(copy);
+    ReplicaCopy completed = copies.finish(copy);
     if (request.stopIfEqualTo() != null) {
-      copy.setFolder(copies.keep(whole, end.getTerm(), end.getIndex()).getFolder());
+      copy.setFolder(copies.keep(completed, end.getTerm(), end.getIndex()).getFolder());
     }
   }
 
-  private void finished() {
+  private void onCopyFinished() {
     if (request.stopIfEqualTo() == null) {
       request.done().complete(copy.build());
       return;
     }
     CompletableFuture<Boolean> deleted = new CompletableFuture<>();
-    hosted.delete(replica.group, copy.getIncarnation(), deleted);
+    replicaSet.delete(replica.group, copy.getIncarnation(), deleted);
     var _ =
         deleted.whenComplete((done, failure) -> {
           if (failure == null && done) {
@@ -171,19 +173,19 @@ final class ReplicaCopier {
         });
   }
 
-  private void offLoop(Step slow, Step next) {
-    context.snapshots.add(() ->
-        attempt(() -> {
-          slow.run();
-          onLoop(next);
+  private void runInBackground(Step backgroundStep, Step next) {
+    context.snapshots.submit(() ->
+        runOrFail(() -> {
+          backgroundStep.run();
+          runOnLoop(next);
         }));
   }
 
-  private void onLoop(Step step) {
+  private void runOnLoop(Step step) {
     queue.add(
         new LoopEvent.StepDone(() ->
-            attempt(() -> {
-              if (hosted.open.get(replica.group) != replica
+            runOrFail(() -> {
+              if (replicaSet.open.get(replica.group) != replica
                   || !(request.stateOnly() || endOf(log).equals(end))) {
                 throw refusal("the replica has changed while it was copied");
               }
@@ -191,7 +193,7 @@ final class ReplicaCopier {
             })));
   }
 
-  private void attempt(Step step) {
+  private void runOrFail(Step step) {
     try {
       step.run();
     } catch (IOException | UncheckedIOException | IllegalArgumentException e) {
@@ -204,10 +206,10 @@ final class ReplicaCopier {
    * running.
    */
   private void fail(Throwable cause) {
-    String folder = copy.getFolder();
-    context.snapshots.add(() -> {
+    String directory = copy.getFolder();
+    context.snapshots.submit(() -> {
       try {
-        copies.drop(folder);
+        copies.drop(directory);
       } catch (IOException e) {
         cause.addSuppressed(e);
       }

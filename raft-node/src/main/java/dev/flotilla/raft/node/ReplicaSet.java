@@ -86,7 +86,7 @@ final class ReplicaSet {
    * The groups whose deletion may be unfinished. The deletion must be finished before such a group
    * is reopened, or the next startup would delete the new replica.
    */
-  private final Set<Integer> halfDeleted = new TreeSet<>();
+  private final Set<Integer> partlyDeleted = new TreeSet<>();
 
   /**
    * Creates a set without open replicas.
@@ -131,7 +131,7 @@ final class ReplicaSet {
             spec.maxCommandBytes(),
             replica.stateMachine().machine::acceptsLarge,
             replica.inflight(),
-            opened.presence::answer));
+            opened.rollCalls::answer));
   }
 
   void open(ReplicaSpec spec, CompletableFuture<Boolean> done) {
@@ -142,7 +142,7 @@ final class ReplicaSet {
       done.complete(false);
     } else if (isOpen) {
       close(group, () -> prepare(spec));
-    } else if (halfDeleted.contains(group)) {
+    } else if (partlyDeleted.contains(group)) {
       erase(group, () -> prepare(spec));
     } else {
       prepare(spec);
@@ -153,7 +153,7 @@ final class ReplicaSet {
    * Creates a replica from the group's seed, provided that the node has no replica of the group or
    * one without entries.
    */
-  void found(ReplicaSpec spec, CompletableFuture<Boolean> done) {
+  void bootstrapFromSeed(ReplicaSpec spec, CompletableFuture<Boolean> done) {
     int group = spec.group();
     Disk disk = context.env.disk();
     Replica replica = open.get(group);
@@ -163,8 +163,8 @@ final class ReplicaSet {
           replica != null
               ? replica.status().lastIndex() == 0
               : !stored.contains(group)
-                  || halfDeleted.contains(group)
-                  || Seeds.decided(disk).contains(group);
+                  || partlyDeleted.contains(group)
+                  || Seeds.committedGroups(disk).contains(group);
     } catch (IOException e) {
       done.completeExceptionally(e);
       return;
@@ -173,13 +173,13 @@ final class ReplicaSet {
       done.complete(false);
       return;
     }
-    Step decide = () -> Seeds.decide(disk, group);
+    Step commitSeed = () -> Seeds.commit(disk, group);
     if (replica != null) {
-      close(group, () -> offLoop(group, decide, () -> prepare(spec)));
-    } else if (halfDeleted.contains(group)) {
-      erase(group, () -> offLoop(group, decide, () -> prepare(spec)));
+      close(group, () -> runInBackground(group, commitSeed, () -> prepare(spec)));
+    } else if (partlyDeleted.contains(group)) {
+      erase(group, () -> runInBackground(group, commitSeed, () -> prepare(spec)));
     } else {
-      offLoop(group, decide, () -> prepare(spec));
+      runInBackground(group, commitSeed, () -> prepare(spec));
     }
   }
 
@@ -188,7 +188,7 @@ final class ReplicaSet {
     ReplicaOpening opening = opener.apply(spec);
     openings.put(group, opening);
     stored.add(group);
-    offLoop(
+    runInBackground(
         group,
         opening::prepare,
         () -> {
@@ -234,15 +234,15 @@ final class ReplicaSet {
       done.completeExceptionally(e);
       return;
     }
-    List<CompletableFuture<Boolean>> founded = new ArrayList<>();
+    List<CompletableFuture<Boolean>> bootstraps = new ArrayList<>();
     for (ReplicaSpec spec : waiting) {
       if (spec.isNew()) {
-        founded.add(new CompletableFuture<>());
-        open(spec, founded.getLast());
+        bootstraps.add(new CompletableFuture<>());
+        open(spec, bootstraps.getLast());
       }
     }
     var _ =
-        CompletableFuture.allOf(founded.toArray(CompletableFuture[]::new))
+        CompletableFuture.allOf(bootstraps.toArray(CompletableFuture[]::new))
             .thenRun(() -> {
               try {
                 BootstrapMarker.clear(disk);
@@ -261,11 +261,11 @@ final class ReplicaSet {
 
   void delete(int group, long incarnation, CompletableFuture<Boolean> done) {
     Replica replica = open.get(group);
-    boolean meant =
+    boolean matches =
         incarnation == 0
             ? stored.contains(group)
-            : replica != null && replica.folder.identity().incarnation() == incarnation;
-    if (!meant || running.putIfAbsent(group, done) != null) {
+            : replica != null && replica.directory.identity().incarnation() == incarnation;
+    if (!matches || running.putIfAbsent(group, done) != null) {
       done.complete(false);
       return;
     }
@@ -293,54 +293,56 @@ final class ReplicaSet {
     try {
       replica.persistHardState();
     } finally {
-      closeFolder(replica);
+      closeDirectory(replica);
     }
     Step unregister = () -> context.snapshots.unregister(group);
-    context.applier.submit(new ApplierWork.Close(group, () -> offLoop(group, unregister, then)));
+    context.applier.submit(
+        new ApplierWork.Close(group, () -> runInBackground(group, unregister, then)));
   }
 
-  private void closeFolder(Replica replica) {
+  private void closeDirectory(Replica replica) {
     try {
-      replica.folder.close();
+      replica.directory.close();
     } catch (IOException e) {
-      log.warn("{}: closing its folder", replica.folder.name(), e);
+      log.warn("{}: closing its folder", replica.directory.name(), e);
     }
   }
 
   /** Deletes a group's data, in the crash-safe order that {@link Tombstones} describes. */
   private void erase(int group, Step then) {
     Disk disk = context.env.disk();
-    halfDeleted.add(group);
+    partlyDeleted.add(group);
     Step erased =
         () -> {
-          halfDeleted.remove(group);
+          partlyDeleted.remove(group);
           stored.remove(group);
           then.run();
         };
-    offLoop(
+    runInBackground(
         group,
         () -> Tombstones.begin(disk, group),
         () -> {
           if (wal.group(group).isPresent()) {
             wal.remove(group);
           }
-          whenDurable.add(() -> offLoop(group, () -> Tombstones.finish(disk, group), erased));
+          whenDurable.add(
+              () -> runInBackground(group, () -> Tombstones.finish(disk, group), erased));
         });
   }
 
   /** Runs one step on the snapshot worker and the next on the event loop. Thread-safe. */
-  private void offLoop(int group, Step slow, Step next) {
-    context.snapshots.add(() -> {
+  private void runInBackground(int group, Step backgroundStep, Step next) {
+    context.snapshots.submit(() -> {
       try {
-        slow.run();
-        queue.add(new LoopEvent.StepDone(() -> onLoop(group, next)));
+        backgroundStep.run();
+        queue.add(new LoopEvent.StepDone(() -> runOnLoop(group, next)));
       } catch (IOException | RuntimeException e) {
         queue.add(new LoopEvent.StepDone(() -> fail(group, e)));
       }
     });
   }
 
-  private void onLoop(int group, Step step) {
+  private void runOnLoop(int group, Step step) {
     try {
       step.run();
     } catch (StorageFailure e) {
@@ -351,7 +353,7 @@ final class ReplicaSet {
   }
 
   /** Runs the steps that were waiting for the WAL to be synced. */
-  void durable() {
+  void onDurable() {
     while (!whenDurable.isEmpty()) {
       whenDurable.remove().run();
     }
@@ -390,6 +392,6 @@ final class ReplicaSet {
   void closeFiles() {
     Exception stopped = new IllegalStateException("the node has stopped");
     openings.values().forEach(opening -> opening.abandon(stopped));
-    open.values().forEach(this::closeFolder);
+    open.values().forEach(this::closeDirectory);
   }
 }

@@ -34,7 +34,7 @@ final class ShutdownDrain {
   private final long deadlineNanos;
   private final List<CompletableFuture<Void>> waiters = new ArrayList<>();
   private Stage stage = Stage.TRANSFERRING;
-  private int transfersOpen;
+  private int pendingTransfers;
 
   ShutdownDrain(
       ReplicaContext context,
@@ -49,12 +49,12 @@ final class ShutdownDrain {
     waiters.add(done);
     for (Replica replica : replicas.values()) {
       replica.drain();
-      if (replica.leads()) {
-        transfersOpen++;
+      if (replica.isLeader()) {
+        pendingTransfers++;
         replica.transfers.start(
             0,
             ended -> {
-              transfersOpen--;
+              pendingTransfers--;
               log.info(
                   "{} {}: leadership: {}", context.options.name(), replica.name, ended.reason());
             });
@@ -62,7 +62,7 @@ final class ShutdownDrain {
     }
   }
 
-  void join(CompletableFuture<Void> done) {
+  void addWaiter(CompletableFuture<Void> done) {
     if (stage == Stage.DONE) {
       done.complete(null);
     } else {
@@ -76,22 +76,22 @@ final class ShutdownDrain {
 
   /** Moves to the next stage when possible. Called at the end of each event-loop iteration. */
   void advance() {
-    boolean late = context.nowNanos - deadlineNanos >= 0;
-    if (stage == Stage.TRANSFERRING && (transfersOpen == 0 || late)) {
+    boolean timedOut = context.nowNanos - deadlineNanos >= 0;
+    if (stage == Stage.TRANSFERRING && (pendingTransfers == 0 || timedOut)) {
       stage = Stage.FINISHING;
     }
     if (stage == Stage.FINISHING
-        && (late || replicas.values().stream().allMatch(Replica::isDrained))) {
+        && (timedOut || replicas.values().stream().allMatch(Replica::isDrained))) {
       stage = Stage.FLUSHING;
       context.applier.submit(new ApplierWork.Drain(() -> events.onEvent(new ApplyEvent.Drained())));
     }
-    if (stage == Stage.FLUSHING && late) {
+    if (stage == Stage.FLUSHING && timedOut) {
       log.warn("{}: stopping without having flushed everything", context.options.name());
       finish();
     }
   }
 
-  void flushed() {
+  void onFlushed() {
     if (stage == Stage.FLUSHING) {
       finish();
     }

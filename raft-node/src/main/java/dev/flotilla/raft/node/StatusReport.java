@@ -43,7 +43,7 @@ final class StatusReport {
     this.version = implementation == null ? "development" : implementation;
   }
 
-  NodeStatus.Builder of(Collection<Replica> replicas) {
+  NodeStatus.Builder build(Collection<Replica> replicas) {
     NodeStatus.Builder status =
         NodeStatus.newBuilder()
             .setNode(options.node())
@@ -61,12 +61,12 @@ final class StatusReport {
             .setFsyncP99Micros(fsyncs.p99Nanos(context.nowNanos) / 1_000);
     context.retention.status(replicas, context.clock).ifPresent(status::setBackup);
     for (Replica replica : replicas) {
-      status.addReplicas(of(replica));
+      status.addReplicas(build(replica));
     }
     return status;
   }
 
-  private ReplicaStatus of(Replica replica) {
+  private ReplicaStatus build(Replica replica) {
     CoreStatus core = replica.status();
     GroupMetrics metrics = replica.metrics;
     String failure = replica.failure();
@@ -110,7 +110,7 @@ final class StatusReport {
     }
     replica
         .transfers
-        .sinceAskedNanos()
+        .sinceRequestedNanos()
         .ifPresent(nanos -> status.setSinceTransferMillis(nanos / NANOS_PER_MILLI));
     replica
         .transfers
@@ -146,7 +146,7 @@ final class StatusReport {
                       && membership.isVoter(node)
                       && !membership.outgoingVoters().contains(node))
               .setIncarnation(member.incarnation())
-              .setAddress(context.addresses.of(node, member.address()))
+              .setAddress(context.addresses.resolve(node, member.address()))
               .setPromote(member.promote())
               .setReplaces(member.replaces());
       for (CoreStatus.PeerStatus peer : core.peers()) {

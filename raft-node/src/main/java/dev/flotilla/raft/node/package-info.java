@@ -5,7 +5,7 @@
  * <p>The event loop, the applier (which runs the state machines) and the snapshot worker are
  * passive objects whose {@code pass()} method runs one iteration. {@link
  * dev.flotilla.raft.node.NodeRuntime} combines them without threads, for deterministic simulation;
- * {@link dev.flotilla.raft.node.AgentRunner} runs one of them on a thread.
+ * {@link dev.flotilla.raft.node.PollingThread} runs one of them on a thread.
  *
  * <p>On two cores, the event loop takes a quarter to a third of a node's CPU time. So with cached
  * keys it should saturate its core when the node uses three or four cores, and sooner if fsyncs are

@@ -24,7 +24,7 @@ import dev.flotilla.raft.log.WriteAheadLog;
 import dev.flotilla.raft.node.BootstrapMarker;
 import dev.flotilla.raft.node.NodeRuntime;
 import dev.flotilla.raft.replica.RecoveredReplica;
-import dev.flotilla.raft.replica.ReplicaFolder;
+import dev.flotilla.raft.replica.ReplicaDirectory;
 import dev.flotilla.raft.replica.ReplicaOpening;
 import dev.flotilla.raft.replica.Seeds;
 import dev.flotilla.raft.replica.Tombstones;
@@ -49,7 +49,8 @@ public final class NodeRecovery {
   private static final Logger log = LoggerFactory.getLogger(NodeRecovery.class);
 
   /** Directories that exist only after a node has run on the disk. */
-  public static final List<String> DATA_FOLDERS = List.of(WalRecovery.WAL, ReplicaFolder.GROUPS);
+  public static final List<String> DATA_DIRECTORIES =
+      List.of(WalRecovery.WAL, ReplicaDirectory.GROUPS);
 
   private final NodeOptions options;
   private final NodeEnvironment env;
@@ -59,7 +60,7 @@ public final class NodeRecovery {
   private final InflightLimit inflightLimit;
 
   /** The number of replicas opened since startup. Confined to the node's event loop thread. */
-  private long openings;
+  private long openCount;
 
   private NodeRecovery(NodeOptions options, NodeEnvironment env, FatalHandler fatal) {
     this.options = options;
@@ -94,7 +95,7 @@ public final class NodeRecovery {
     boolean bootstrap = BootstrapMarker.isSet(disk);
     List<ReplicaSpec> specs = new ArrayList<>();
     for (ReplicaSpec spec : configured) {
-      specs.add(allowed(bootstrap ? spec.asNew() : spec));
+      specs.add(joinOnlyIfDeleted(bootstrap ? spec.asNew() : spec));
     }
     NodeIdentityFile identity =
         NodeIdentityFile.openOrCreate(
@@ -102,22 +103,22 @@ public final class NodeRecovery {
             options.clusterId(),
             options.node(),
             env.random().stream("identity"),
-            DATA_FOLDERS);
+            DATA_DIRECTORIES);
     long incarnation = identity.identity().incarnation();
     LogIdentity owner = new LogIdentity(options.node(), incarnation, identity.format());
-    WalRecovery logs = new WalRecovery(options, disk, env.random(), owner, specs);
-    List<RecoveredReplica> found = new ArrayList<>();
+    WalRecovery walRecovery = new WalRecovery(options, disk, env.random(), owner, specs);
+    List<RecoveredReplica> recovered = new ArrayList<>();
     WriteAheadLog wal = null;
     try {
       Seeds.clean(disk);
-      wal = logs.open(identity.isReady(), background);
+      wal = walRecovery.open(identity.isReady(), background);
       wal.sync();
       if (!identity.isReady()) {
         identity.markReady();
       }
       for (ReplicaSpec spec : specs) {
-        ReplicaFolder folder = logs.folder(spec.group());
-        found.add(recover(spec, folder, openState(spec, folder), wal));
+        ReplicaDirectory directory = walRecovery.directory(spec.group());
+        recovered.add(recover(spec, directory, openState(spec, directory), wal));
       }
       wal.sync();
       for (ReplicaSpec spec : specs) {
@@ -133,17 +134,17 @@ public final class NodeRecovery {
           env,
           incarnation,
           wal,
-          Tombstones.survivors(disk),
-          found,
+          Tombstones.liveGroups(disk),
+          recovered,
           spec -> new Opening(spec, owner, opened),
           metrics,
           events,
           fatal);
     } catch (IOException | RuntimeException e) {
-      for (RecoveredReplica group : found) {
+      for (RecoveredReplica group : recovered) {
         DiskFiles.closeAfter(e, group.stateMachine().machine);
       }
-      logs.closeAfter(e);
+      walRecovery.closeAfter(e);
       DiskFiles.closeAfter(e, wal);
       throw e;
     }
@@ -154,20 +155,21 @@ public final class NodeRecovery {
    * Such a node has forgotten its votes, and must not bootstrap the group again (hazard H50 in
    * docs/internals/hazards.md).
    */
-  private ReplicaSpec allowed(ReplicaSpec spec) throws IOException {
+  private ReplicaSpec joinOnlyIfDeleted(ReplicaSpec spec) throws IOException {
     return Tombstones.exists(env.disk(), spec.group()) ? spec.asJoining() : spec;
   }
 
   private record State(SnapshotStore snapshots, StateMachine machine) {}
 
-  private State openState(ReplicaSpec spec, ReplicaFolder folder) throws IOException {
-    folder.prepare();
-    SnapshotStore store = new SnapshotStore(env.disk(), folder.snapshots(), spec.group());
-    StateMachine machine = StateRecovery.openMachine(spec, folder);
+  private State openState(ReplicaSpec spec, ReplicaDirectory directory) throws IOException {
+    directory.prepare();
+    SnapshotStore store = new SnapshotStore(env.disk(), directory.snapshotsPath(), spec.group());
+    StateMachine machine = StateRecovery.openMachine(spec, directory);
     try {
-      Optional<SnapshotMeta> seed = Seeds.decidedBase(env.disk(), spec.group());
+      Optional<SnapshotMeta> seed = Seeds.committedBase(env.disk(), spec.group());
       if (seed.isPresent()) {
-        StateRecovery.install(machine, Seeds.checkpoint(spec.group()), seed.get(), folder.name());
+        StateRecovery.install(
+            machine, Seeds.checkpointPath(spec.group()), seed.get(), directory.name());
       }
     } catch (IOException | RuntimeException e) {
       DiskFiles.closeAfter(e, machine);
@@ -178,25 +180,26 @@ public final class NodeRecovery {
 
   /** Reconciles one replica's state machine with its log. Closes the state machine on failure. */
   private RecoveredReplica recover(
-      ReplicaSpec spec, ReplicaFolder folder, State state, WriteAheadLog wal) throws IOException {
+      ReplicaSpec spec, ReplicaDirectory directory, State state, WriteAheadLog wal)
+      throws IOException {
     StateMachine machine = state.machine();
     SnapshotStore store = state.snapshots();
     try {
       GroupLog stored = wal.group(spec.group()).orElseThrow();
-      new StateRecovery(spec, folder, stored, store, options.node()).reconcile(machine);
+      new StateRecovery(spec, directory, stored, store, options.node()).reconcile(machine);
       AppliedPosition applied = machine.applied();
       Membership membership = stored.membershipAt(applied.index());
-      ReplicaIdentity identity = folder.identity();
+      ReplicaIdentity identity = directory.identity();
       if (identity.replacement()
           && membership.incarnationOf(options.node()) == identity.incarnation()) {
-        folder.clearRejoining();
+        directory.clearRejoining();
       }
       log.info(
           "{} {}: replica {}{}, term {}, log {}..{}, state at {}",
           options.name(),
           spec.name(),
           Long.toHexString(identity.incarnation()),
-          folder.isRejoining() ? " rejoining" : "",
+          directory.isRejoining() ? " rejoining" : "",
           stored.hardState().term(),
           stored.base().index() + 1,
           stored.lastIndex(),
@@ -205,7 +208,7 @@ public final class NodeRecovery {
       GroupMetrics groupMetrics = new GroupMetrics(inflight::requests);
       StateMachineHandle handle =
           new StateMachineHandle(spec.group(), spec.name(), machine, groupMetrics);
-      return new RecoveredReplica(spec, folder, stored, store, handle, inflight);
+      return new RecoveredReplica(spec, directory, stored, store, handle, inflight);
     } catch (IOException | RuntimeException e) {
       DiskFiles.closeAfter(e, machine);
       throw e;
@@ -216,7 +219,7 @@ public final class NodeRecovery {
   private final class Opening implements ReplicaOpening {
     private final WriteAheadLog wal;
     private final boolean inWal;
-    private final WalRecovery logs;
+    private final WalRecovery walRecovery;
     private ReplicaSpec spec;
     private @Nullable State state;
 
@@ -225,19 +228,19 @@ public final class NodeRecovery {
       this.wal = wal;
       this.inWal = wal.group(spec.group()).isPresent();
       // A random stream of the same name would repeat the incarnation of a deleted replica.
-      String suffix = "/" + ++openings;
+      String suffix = "/" + ++openCount;
       RandomStreams random = name -> env.random().stream(name + suffix);
-      this.logs = new WalRecovery(options, env.disk(), random, owner, List.of(spec));
+      this.walRecovery = new WalRecovery(options, env.disk(), random, owner, List.of(spec));
     }
 
     @Override
     public void prepare() throws IOException {
       try {
-        spec = allowed(spec);
-        ReplicaFolder folder = logs.requireFolder(spec, inWal);
+        spec = joinOnlyIfDeleted(spec);
+        ReplicaDirectory directory = walRecovery.openOrCreateDirectory(spec, inWal);
         // If the log has diverged from the group's, the state must be discarded first, which
         // requires the WAL and so happens in finish().
-        state = folder.isLogDiverged() ? null : openState(spec, folder);
+        state = directory.isLogDiverged() ? null : openState(spec, directory);
       } catch (IOException | RuntimeException e) {
         abandon(e);
         throw e;
@@ -247,11 +250,11 @@ public final class NodeRecovery {
     @Override
     public RecoveredReplica finish() throws IOException {
       try {
-        logs.reconcile(spec, wal);
-        ReplicaFolder folder = logs.folder(spec.group());
-        State opened = state == null ? openState(spec, folder) : state;
+        walRecovery.reconcile(spec, wal);
+        ReplicaDirectory directory = walRecovery.directory(spec.group());
+        State opened = state == null ? openState(spec, directory) : state;
         state = null; // closed by recover if that fails
-        RecoveredReplica replica = recover(spec, folder, opened, wal);
+        RecoveredReplica replica = recover(spec, directory, opened, wal);
         state = opened;
         return replica;
       } catch (IOException | RuntimeException e) {
@@ -266,7 +269,7 @@ public final class NodeRecovery {
         DiskFiles.closeAfter(cause, state.machine());
         state = null;
       }
-      logs.closeAfter(cause);
+      walRecovery.closeAfter(cause);
     }
   }
 }

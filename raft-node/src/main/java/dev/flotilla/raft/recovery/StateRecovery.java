@@ -8,7 +8,7 @@ import dev.flotilla.raft.fsm.StateMachine;
 import dev.flotilla.raft.fsm.StateStorageException;
 import dev.flotilla.raft.log.GroupLog;
 import dev.flotilla.raft.log.LogDamagedException;
-import dev.flotilla.raft.replica.ReplicaFolder;
+import dev.flotilla.raft.replica.ReplicaDirectory;
 import dev.flotilla.raft.snapshot.SnapshotStore;
 import dev.flotilla.raft.snapshot.SnapshotStore.StoredSnapshot;
 import java.io.IOException;
@@ -28,39 +28,43 @@ final class StateRecovery {
   private static final Logger log = LoggerFactory.getLogger(StateRecovery.class);
 
   private final ReplicaSpec spec;
-  private final ReplicaFolder folder;
-  private final GroupLog stored;
+  private final ReplicaDirectory directory;
+  private final GroupLog groupLog;
   private final SnapshotStore snapshots;
-  private final int node;
+  private final int nodeId;
 
   StateRecovery(
-      ReplicaSpec spec, ReplicaFolder folder, GroupLog stored, SnapshotStore snapshots, int node) {
+      ReplicaSpec spec,
+      ReplicaDirectory directory,
+      GroupLog groupLog,
+      SnapshotStore snapshots,
+      int nodeId) {
     this.spec = spec;
-    this.folder = folder;
-    this.stored = stored;
+    this.directory = directory;
+    this.groupLog = groupLog;
     this.snapshots = snapshots;
-    this.node = node;
+    this.nodeId = nodeId;
   }
 
   void reconcile(StateMachine machine) throws IOException {
-    if (stored.base().index() > machine.applied().index()) {
+    if (groupLog.base().index() > machine.applied().index()) {
       install(machine);
     }
     reconcile(machine.applied());
   }
 
-  static StateMachine openMachine(ReplicaSpec spec, ReplicaFolder folder) throws IOException {
-    folder.prepare();
+  static StateMachine openMachine(ReplicaSpec spec, ReplicaDirectory directory) throws IOException {
+    directory.prepare();
     try {
-      return spec.stateMachine().open(folder.state());
+      return spec.stateMachine().open(directory.statePath());
     } catch (StateStorageException e) {
       if (!e.isDamage()) {
         throw e;
       }
-      log.error("{}: its state is damaged", folder.name(), e);
-      folder.quarantineState();
+      log.error("{}: its state is damaged", directory.name(), e);
+      directory.quarantineState();
     }
-    return spec.stateMachine().open(folder.state());
+    return spec.stateMachine().open(directory.statePath());
   }
 
   /**
@@ -71,7 +75,7 @@ final class StateRecovery {
     for (StoredSnapshot snapshot : snapshots.newestFirst()) {
       if (!snapshots.verify(snapshot)) {
         snapshots.discard(snapshot);
-      } else if (holds(snapshot.base().index(), snapshot.base().term())) {
+      } else if (logContains(snapshot.base().index(), snapshot.base().term())) {
         install(machine, snapshot);
         return;
       }
@@ -80,8 +84,8 @@ final class StateRecovery {
 
   private void install(StateMachine machine, StoredSnapshot snapshot) {
     SnapshotMeta base = snapshot.base();
-    log.info("{}: installing the snapshot at {} again", folder.name(), base.index());
-    install(machine, snapshot.directory(), base, folder.name());
+    log.info("{}: installing the snapshot at {} again", directory.name(), base.index());
+    install(machine, snapshot.directory(), base, directory.name());
   }
 
   static void install(StateMachine machine, String checkpoint, SnapshotMeta base, String name) {
@@ -93,35 +97,35 @@ final class StateRecovery {
     }
   }
 
-  private boolean holds(long index, long term) {
-    SnapshotMeta base = stored.base();
-    if (index < base.index() || index > stored.lastIndex()) {
+  private boolean logContains(long index, long term) {
+    SnapshotMeta base = groupLog.base();
+    if (index < base.index() || index > groupLog.lastIndex()) {
       return false;
     }
     long found =
-        index == base.index() ? base.term() : stored.read(index, index, 1).getFirst().term();
+        index == base.index() ? base.term() : groupLog.read(index, index, 1).getFirst().term();
     return found == term;
   }
 
   private void reconcile(AppliedPosition applied) throws IOException {
-    if (holds(applied.index(), applied.term())) {
+    if (logContains(applied.index(), applied.term())) {
       return;
     }
     String gap =
         "its state is at %s of term %s and its log holds %s..%s"
             .formatted(
-                applied.index(), applied.term(), stored.base().index() + 1, stored.lastIndex());
-    if (!folder.hasFreshRejoinIdentity()) {
-      if (spec.isOnlyMember(node, stored.membershipAt(stored.lastIndex()))) {
+                applied.index(), applied.term(), groupLog.base().index() + 1, groupLog.lastIndex());
+    if (!directory.hasFreshRejoinIdentity()) {
+      if (spec.isOnlyMember(nodeId, groupLog.membershipAt(groupLog.lastIndex()))) {
         throw new LogDamagedException(
-            folder.name() + ": " + gap + ", and the group has no other member");
+            directory.name() + ": " + gap + ", and the group has no other member");
       }
-      folder.renewIncarnation(gap, applied.term());
-    } else if (folder.hardState().term() < applied.term()) {
-      folder.renewIncarnation(gap, applied.term());
+      directory.renewIncarnation(gap, applied.term());
+    } else if (directory.hardState().term() < applied.term()) {
+      directory.renewIncarnation(gap, applied.term());
     }
-    log.warn("{}: log reset to index {}", folder.name(), applied.index());
-    stored.resetTo(new SnapshotMeta(applied.index(), applied.term(), Membership.EMPTY));
-    stored.setHardState(folder.hardState());
+    log.warn("{}: log reset to index {}", directory.name(), applied.index());
+    groupLog.resetTo(new SnapshotMeta(applied.index(), applied.term(), Membership.EMPTY));
+    groupLog.setHardState(directory.hardState());
   }
 }

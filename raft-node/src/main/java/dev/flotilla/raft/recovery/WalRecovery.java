@@ -15,7 +15,7 @@ import dev.flotilla.raft.log.LogIdentity;
 import dev.flotilla.raft.log.LogRepair;
 import dev.flotilla.raft.log.ReplicaDamagedException;
 import dev.flotilla.raft.log.WriteAheadLog;
-import dev.flotilla.raft.replica.ReplicaFolder;
+import dev.flotilla.raft.replica.ReplicaDirectory;
 import dev.flotilla.raft.replica.Seeds;
 import dev.flotilla.raft.replica.Tombstones;
 import java.io.IOException;
@@ -56,7 +56,7 @@ final class WalRecovery {
    * The replica directories by group, for the configured groups and any found only in the damaged
    * log.
    */
-  private final SortedMap<Integer, ReplicaFolder> folders = new TreeMap<>();
+  private final SortedMap<Integer, ReplicaDirectory> directories = new TreeMap<>();
 
   /**
    * Prepares the recovery.
@@ -85,7 +85,7 @@ final class WalRecovery {
   WriteAheadLog open(boolean hadLog, BackgroundWork background) throws IOException {
     Set<Integer> kept = keptGroups();
     for (int group : kept) {
-      openFolder(group);
+      openDirectory(group);
     }
     if (hadLog && !WriteAheadLog.exists(disk, WAL)) {
       renewIncarnations(kept, "its log is gone", _ -> Salvage.NOTHING);
@@ -96,7 +96,7 @@ final class WalRecovery {
       for (ReplicaSpec spec : specs.values()) {
         reconcile(spec, wal);
       }
-      closeUnusedFolders();
+      closeUnusedDirectories();
       return wal;
     } catch (IOException | RuntimeException e) {
       DiskFiles.closeAfter(e, wal);
@@ -108,7 +108,7 @@ final class WalRecovery {
   private Set<Integer> keptGroups() throws IOException {
     Set<Integer> kept = new TreeSet<>(specs.keySet());
     kept.removeAll(Tombstones.unfinished(disk));
-    kept.removeAll(Seeds.decided(disk));
+    kept.removeAll(Seeds.committedGroups(disk));
     return kept;
   }
 
@@ -124,13 +124,13 @@ final class WalRecovery {
     }
   }
 
-  private void closeUnusedFolders() throws IOException {
-    for (Map.Entry<Integer, ReplicaFolder> folder : folders.entrySet()) {
-      if (!specs.containsKey(folder.getKey())) {
-        folder.getValue().close();
+  private void closeUnusedDirectories() throws IOException {
+    for (Map.Entry<Integer, ReplicaDirectory> directory : directories.entrySet()) {
+      if (!specs.containsKey(directory.getKey())) {
+        directory.getValue().close();
       }
     }
-    folders.keySet().retainAll(specs.keySet());
+    directories.keySet().retainAll(specs.keySet());
   }
 
   /**
@@ -138,14 +138,15 @@ final class WalRecovery {
    *
    * @param inWal whether the log holds the group
    */
-  ReplicaFolder requireFolder(ReplicaSpec spec, boolean inWal) throws IOException {
+  ReplicaDirectory openOrCreateDirectory(ReplicaSpec spec, boolean inWal) throws IOException {
     int group = spec.group();
-    Optional<SnapshotMeta> seed = Seeds.decidedBase(disk, group);
-    if (seed.isPresent() && !folders.containsKey(group)) {
-      ReplicaFolder.delete(disk, group);
-      folders.put(group, create(group, new HardState(seed.get().term(), HardState.NO_VOTE), false));
+    Optional<SnapshotMeta> seed = Seeds.committedBase(disk, group);
+    if (seed.isPresent() && !directories.containsKey(group)) {
+      ReplicaDirectory.delete(disk, group);
+      directories.put(
+          group, create(group, new HardState(seed.get().term(), HardState.NO_VOTE), false));
     }
-    Optional<ReplicaFolder> found = openFolder(group);
+    Optional<ReplicaDirectory> found = openDirectory(group);
     if (found.isPresent()) {
       return found.get();
     }
@@ -154,33 +155,33 @@ final class WalRecovery {
           name(group) + ": both copies of its term and vote are missing");
     }
     // A joining replica may have been a member before and lost its directory.
-    ReplicaFolder folder = create(group, HardState.INITIAL, spec.bootstrap().isEmpty());
-    folders.put(group, folder);
-    return folder;
+    ReplicaDirectory directory = create(group, HardState.INITIAL, spec.bootstrap().isEmpty());
+    directories.put(group, directory);
+    return directory;
   }
 
   /** Returns the directory of a configured group, once the log is open. */
-  ReplicaFolder folder(int group) {
-    ReplicaFolder folder = folders.get(group);
-    if (folder == null) {
+  ReplicaDirectory directory(int group) {
+    ReplicaDirectory directory = directories.get(group);
+    if (directory == null) {
       throw new IllegalStateException(name(group) + " has no folder");
     }
-    return folder;
+    return directory;
   }
 
   void closeAfter(Exception cause) {
-    folders.values().forEach(folder -> DiskFiles.closeAfter(cause, folder));
-    folders.clear();
+    directories.values().forEach(directory -> DiskFiles.closeAfter(cause, directory));
+    directories.clear();
   }
 
-  private Optional<ReplicaFolder> openFolder(int group) throws IOException {
-    ReplicaFolder known = folders.get(group);
+  private Optional<ReplicaDirectory> openDirectory(int group) throws IOException {
+    ReplicaDirectory known = directories.get(group);
     if (known != null) {
       return Optional.of(known);
     }
-    Optional<ReplicaFolder> found =
-        ReplicaFolder.open(disk, name(group), owner, group, incarnationRandom(group));
-    found.ifPresent(folder -> folders.put(group, folder));
+    Optional<ReplicaDirectory> found =
+        ReplicaDirectory.open(disk, name(group), owner, group, incarnationRandom(group));
+    found.ifPresent(directory -> directories.put(group, directory));
     return found;
   }
 
@@ -209,7 +210,7 @@ final class WalRecovery {
       lost.addAll(repair.damagedGroups());
       // A deleted replica has nothing to lose, and must not get a directory again.
       lost.removeAll(Tombstones.unfinished(disk));
-      lost.removeAll(Seeds.decided(disk));
+      lost.removeAll(Seeds.committedGroups(disk));
       lost.removeAll(repair.intactGroups());
       renewIncarnations(
           lost,
@@ -251,20 +252,22 @@ final class WalRecovery {
     }
     for (Map.Entry<Integer, HardState> logged : inLog.entrySet()) {
       int group = logged.getKey();
-      Optional<ReplicaFolder> folder = openFolder(group);
-      if (folder.isPresent()) {
-        folder.get().saveHardState(newer(folder.get().hardState(), logged.getValue(), name(group)));
-        folder.get().renewIncarnation(reason, 0);
+      Optional<ReplicaDirectory> directory = openDirectory(group);
+      if (directory.isPresent()) {
+        directory
+            .get()
+            .saveHardState(newer(directory.get().hardState(), logged.getValue(), name(group)));
+        directory.get().renewIncarnation(reason, 0);
       } else if (specs.containsKey(group)) {
         log.warn("{}: {}; it rejoins its group", name(group), reason);
-        folders.put(group, create(group, logged.getValue(), true));
+        directories.put(group, create(group, logged.getValue(), true));
       }
     }
   }
 
-  private ReplicaFolder create(int group, HardState hardState, boolean rejoining)
+  private ReplicaDirectory create(int group, HardState hardState, boolean rejoining)
       throws IOException {
-    return ReplicaFolder.create(
+    return ReplicaDirectory.create(
         disk, name(group), owner, group, incarnationRandom(group), hardState, rejoining);
   }
 
@@ -273,8 +276,8 @@ final class WalRecovery {
     int group = spec.group();
     discardDivergedLog(group, wal);
     boolean inWal = wal.group(group).isPresent();
-    ReplicaFolder folder = requireFolder(spec, inWal);
-    Optional<SnapshotMeta> seed = Seeds.decidedBase(disk, group);
+    ReplicaDirectory directory = openOrCreateDirectory(spec, inWal);
+    Optional<SnapshotMeta> seed = Seeds.committedBase(disk, group);
     if (seed.isPresent()) {
       log.info("{}: founding it on a given state at index {}", name(group), seed.get().index());
       if (inWal) {
@@ -282,22 +285,22 @@ final class WalRecovery {
       }
       wal.create(group, seed.get());
     } else if (!inWal) {
-      boolean hasHardState = !folder.hardState().equals(HardState.INITIAL);
-      if (hasHardState && !folder.hasFreshRejoinIdentity()) {
+      boolean hasHardState = !directory.hardState().equals(HardState.INITIAL);
+      if (hasHardState && !directory.hasFreshRejoinIdentity()) {
         renewIncarnations(
             Set.of(group), "the group is missing from the write-ahead log", _ -> Salvage.NOTHING);
       }
-      Membership initial = folder.isRejoining() ? Membership.EMPTY : spec.bootstrap();
+      Membership initial = directory.isRejoining() ? Membership.EMPTY : spec.bootstrap();
       wal.create(group, new SnapshotMeta(0, 0, initial));
-    } else if (spec.isNew() && wasNeverContacted(folder, wal.group(group).orElseThrow())) {
+    } else if (spec.isNew() && wasNeverContacted(directory, wal.group(group).orElseThrow())) {
       log.info("{}: was waiting to join, but the group is declared new", name(group));
-      folder.clearRejoining();
+      directory.clearRejoining();
       wal.remove(group);
       wal.create(group, new SnapshotMeta(0, 0, spec.bootstrap()));
     }
     HardState inLog = wal.group(group).orElseThrow().hardState();
-    HardState newest = newer(folder.hardState(), inLog, folder.name());
-    folder.saveHardState(newest);
+    HardState newest = newer(directory.hardState(), inLog, directory.name());
+    directory.saveHardState(newest);
     if (!newest.equals(inLog)) {
       wal.group(group).orElseThrow().setHardState(newest);
     }
@@ -305,8 +308,8 @@ final class WalRecovery {
 
   /** Resets a replica whose log diverged from its group's, so that it rejoins as a new one. */
   private void discardDivergedLog(int group, WriteAheadLog wal) throws IOException {
-    ReplicaFolder folder = folders.get(group);
-    if (folder == null || !folder.isLogDiverged()) {
+    ReplicaDirectory directory = directories.get(group);
+    if (directory == null || !directory.isLogDiverged()) {
       return;
     }
     Optional<GroupLog> diverged = wal.group(group);
@@ -318,36 +321,36 @@ final class WalRecovery {
       wal.remove(group);
       wal.sync();
     }
-    folder.discardDivergedLog();
+    directory.discardDivergedLog();
   }
 
   /**
    * Returns whether the replica waits for a leader and no peer has contacted it. Any message from a
    * peer, even a heartbeat, would have raised its term above 0.
    */
-  private static boolean wasNeverContacted(ReplicaFolder folder, GroupLog log) {
+  private static boolean wasNeverContacted(ReplicaDirectory directory, GroupLog log) {
     return log.base().index() == 0
         && log.base().membership().isEmpty()
         && log.lastIndex() == 0
         && log.hardState().equals(HardState.INITIAL)
-        && folder.hardState().equals(HardState.INITIAL);
+        && directory.hardState().equals(HardState.INITIAL);
   }
 
   /**
    * Returns the newer of the two stored copies of term and vote. The directory's copy is written
    * first.
    */
-  static HardState newer(HardState inFolder, HardState inLog, String name) throws IOException {
-    if (inFolder.term() != inLog.term()) {
-      return inFolder.term() > inLog.term() ? inFolder : inLog;
+  static HardState newer(HardState inDirectory, HardState inLog, String name) throws IOException {
+    if (inDirectory.term() != inLog.term()) {
+      return inDirectory.term() > inLog.term() ? inDirectory : inLog;
     }
-    if (inFolder.vote() != inLog.vote()
-        && inFolder.vote() != HardState.NO_VOTE
+    if (inDirectory.vote() != inLog.vote()
+        && inDirectory.vote() != HardState.NO_VOTE
         && inLog.vote() != HardState.NO_VOTE) {
       throw new ReplicaDamagedException(
           "%s: conflicting votes in term %s: its folder says node %s, its log says node %s"
-              .formatted(name, inFolder.term(), inFolder.vote(), inLog.vote()));
+              .formatted(name, inDirectory.term(), inDirectory.vote(), inLog.vote()));
     }
-    return inFolder.vote() == HardState.NO_VOTE ? inLog : inFolder;
+    return inDirectory.vote() == HardState.NO_VOTE ? inLog : inDirectory;
   }
 }

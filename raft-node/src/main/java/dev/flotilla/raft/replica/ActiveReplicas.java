@@ -44,7 +44,7 @@ public final class ActiveReplicas {
     addAll();
   }
 
-  boolean areMany() {
+  boolean hasManyReplicas() {
     return all.length >= MIN_REPLICAS;
   }
 
@@ -60,7 +60,7 @@ public final class ActiveReplicas {
 
   /** Adds the replicas whose deadline has passed. */
   public void addDue(long nowNanos) {
-    if (!areMany() || nowNanos - visitedAllNanos >= VISIT_ALL_NANOS) {
+    if (!hasManyReplicas() || nowNanos - visitedAllNanos >= VISIT_ALL_NANOS) {
       visitedAllNanos = nowNanos;
       addAll();
       return;

@@ -43,7 +43,7 @@ final class ApplyQueue {
   private record ReadyRead(PendingReads.Batch batch, long index, long leaseEndNanos) {}
 
   /** A received snapshot that waits until its base is durable in the log. */
-  private record Installing(SnapshotMeta base, String directory) {}
+  private record PendingInstall(SnapshotMeta base, String directory) {}
 
   private final ReplicaContext context;
   private final RaftCore core;
@@ -60,7 +60,7 @@ final class ApplyQueue {
   private final NavigableMap<Long, CompletableFuture<OptionalLong>> hashes = new TreeMap<>();
 
   /** The last entry that is committed and durable. */
-  private long target;
+  private long targetIndex;
 
   /** The last entry submitted to the applier; never above the target. */
   private long submittedIndex;
@@ -71,9 +71,9 @@ final class ApplyQueue {
   private AppliedPosition applied;
 
   /** The directory of the snapshot last offered to the core, in case the core accepts it. */
-  private String offered = "";
+  private String offeredDirectory = "";
 
-  private @Nullable Installing installing;
+  private @Nullable PendingInstall installing;
 
   ApplyQueue(
       ReplicaContext context,
@@ -89,7 +89,7 @@ final class ApplyQueue {
     this.windowBytes =
         Math.clamp(context.options.raft().maxCachedBytes(), Applier.PAGE_BYTES, MAX_WINDOW_BYTES);
     this.applied = stateMachine.published;
-    this.target = applied.index();
+    this.targetIndex = applied.index();
     this.submittedIndex = applied.index();
   }
 
@@ -97,8 +97,8 @@ final class ApplyQueue {
     return applied;
   }
 
-  long target() {
-    return target;
+  long targetIndex() {
+    return targetIndex;
   }
 
   /**
@@ -117,10 +117,10 @@ final class ApplyQueue {
 
   /** Records that entries up to {@code index} are committed and durable. */
   void extend(long index) {
-    target = Math.max(target, index);
+    targetIndex = Math.max(targetIndex, index);
   }
 
-  void ready(PendingReads.Batch batch, Effect.ReadReady ready) {
+  void addRead(PendingReads.Batch batch, Effect.ReadReady ready) {
     readyReads.add(new ReadyRead(batch, ready.index(), ready.leaseEndNanos()));
   }
 
@@ -137,8 +137,8 @@ final class ApplyQueue {
   }
 
   /** Records the directory of the snapshot that is offered to the core next. */
-  void offered(String directory) {
-    offered = directory;
+  void setOffered(String directory) {
+    offeredDirectory = directory;
   }
 
   /**
@@ -146,15 +146,15 @@ final class ApplyQueue {
    * {@code base}.
    */
   void install(SnapshotMeta base) {
-    target = base.index();
+    targetIndex = base.index();
     submittedIndex = base.index();
-    installing = new Installing(base, offered);
+    installing = new PendingInstall(base, offeredDirectory);
     abandonHashes();
   }
 
   /** Submits a waiting snapshot for installation, now that all log writes are durable. */
-  void durable() {
-    Installing ready = installing;
+  void onDurable() {
+    PendingInstall ready = installing;
     if (ready != null) {
       installing = null;
       context.applier.submit(
@@ -168,7 +168,7 @@ final class ApplyQueue {
   }
 
   private long windowEnd() {
-    return Math.min(target, applied.index() + WINDOW_ENTRIES);
+    return Math.min(targetIndex, applied.index() + WINDOW_ENTRIES);
   }
 
   /** Returns the next entries to submit, see {@link RaftCore#entries}. */
@@ -189,14 +189,15 @@ final class ApplyQueue {
 
   private void submitHashes() {
     while (!hashes.isEmpty() && hashes.firstKey() <= submittedIndex) {
-      var wanted = hashes.pollFirstEntry();
+      var request = hashes.pollFirstEntry();
       CompletableFuture<OptionalLong> hash = new CompletableFuture<>();
-      var _ = hash.exceptionally(_ -> OptionalLong.empty()).thenAccept(wanted.getValue()::complete);
+      var _ =
+          hash.exceptionally(_ -> OptionalLong.empty()).thenAccept(request.getValue()::complete);
       context.applier.submit(
           new ApplierWork.Visit<>(
               stateMachine.group,
               machine ->
-                  machine.applied().index() == wanted.getKey()
+                  machine.applied().index() == request.getKey()
                       ? OptionalLong.of(machine.stateHash())
                       : OptionalLong.empty(),
               hash));
@@ -214,7 +215,7 @@ final class ApplyQueue {
     for (int i = 0; i < entries.size(); i++) {
       Entry entry = entries.get(i);
       bytes += entry.sizeBytes();
-      leaderClock.note(entry.stampMillis());
+      leaderClock.advanceTo(entry.stampMillis());
       PendingProposals.Proposal proposal = requests.takeCommitted(entry.index(), entry.term());
       if (proposal != null) {
         proposals.add(proposal);
@@ -251,11 +252,11 @@ final class ApplyQueue {
   }
 
   boolean isBehind() {
-    return submittedIndex < target;
+    return submittedIndex < targetIndex;
   }
 
   /** Returns whether every committed entry is applied. */
   boolean isDone() {
-    return submittedIndex == target && applied.index() >= submittedIndex;
+    return submittedIndex == targetIndex && applied.index() >= submittedIndex;
   }
 }

@@ -36,9 +36,9 @@ record BackupAges(
   private static final long CLOCK_SKEW_MILLIS = 5_000;
 
   /** The timestamp that a backup process reports when its target has lost everything. */
-  private static final long NO_LABEL = 1;
+  private static final long NO_TIMESTAMP = 1;
 
-  private record Judged(long restorableMillis, BackupTargetStatus status) {
+  private record EvaluatedTarget(long restorableMillis, BackupTargetStatus status) {
     long age() {
       return status.hasRestorableAgeMillis() ? status.getRestorableAgeMillis() : Long.MAX_VALUE;
     }
@@ -49,8 +49,8 @@ record BackupAges(
    * ranks highest. Next comes a continuous target, because the age of individual backups would look
    * like an outage of the service. A target without an age limit ranks lowest.
    */
-  private static final Comparator<Judged> WORST_LAST =
-      Comparator.comparing((Judged each) -> each.status.getLate())
+  private static final Comparator<EvaluatedTarget> WORST_LAST =
+      Comparator.comparing((EvaluatedTarget each) -> each.status.getLate())
           .thenComparing(each -> !each.status.getLate() && each.status.getContinuous())
           .thenComparing(each -> each.status.getLimitMillis() > 0)
           .thenComparingLong(
@@ -63,21 +63,22 @@ record BackupAges(
         BackupStatus.newBuilder()
             .setContinuous(hasService)
             .setAgesUnknown(targets.values().stream().anyMatch(this::isInTheFuture));
-    List<Judged> judged =
+    List<EvaluatedTarget> evaluated =
         targets.entrySet().stream()
             .map(target -> {
-              long label = restorableMillis(target.getValue());
-              boolean isLast = !hasService && label == newest && label > 0;
-              return new Judged(
-                  label, judge(target.getKey(), target.getValue(), isLast, all.getAgesUnknown()));
+              long timestamp = restorableMillis(target.getValue());
+              boolean isNewest = !hasService && timestamp == newest && timestamp > 0;
+              return new EvaluatedTarget(
+                  timestamp,
+                  evaluate(target.getKey(), target.getValue(), isNewest, all.getAgesUnknown()));
             })
             .toList();
-    judged.forEach(each -> all.addTargets(each.status));
+    evaluated.forEach(each -> all.addTargets(each.status));
     for (TargetRecord target : targets.values()) {
       all.setGaps(all.getGaps() + target.getProgress().getGaps())
           .setSpooledBytes(all.getSpooledBytes() + target.getProgress().getSpooledBytes());
     }
-    Judged worst = judged.stream().max(WORST_LAST).orElseThrow();
+    EvaluatedTarget worst = evaluated.stream().max(WORST_LAST).orElseThrow();
     all.setRestorableMillis(worst.restorableMillis);
     if (worst.status.hasRestorableAgeMillis()) {
       all.setRestorableAgeMillis(worst.status.getRestorableAgeMillis());
@@ -91,18 +92,18 @@ record BackupAges(
   /**
    * Returns the status of one target.
    *
-   * @param isLast whether this target has the cluster's newest backup and there is no backup
+   * @param isNewest whether this target has the cluster's newest backup and there is no backup
    *     service
    */
-  private BackupTargetStatus judge(
-      String name, TargetRecord target, boolean isLast, boolean agesUnknown) {
+  private BackupTargetStatus evaluate(
+      String name, TargetRecord target, boolean isNewest, boolean agesUnknown) {
     ArchiveProgress progress = target.getProgress();
     BackupTargetStatus.Builder status =
         BackupTargetStatus.newBuilder()
             .setName(name)
             .setContinuous(progress.getContinuous())
             .addAllFailingTasks(progress.getFailingTasksList());
-    if (!agesUnknown && progress.getBackupMillis() > NO_LABEL) {
+    if (!agesUnknown && progress.getBackupMillis() > NO_TIMESTAMP) {
       status.setBackupAgeMillis(age(progress.getBackupMillis(), target.getBackupAheadMillis()));
     }
     long age = Long.MAX_VALUE;
@@ -110,16 +111,16 @@ record BackupAges(
       age = age(restorableMillis(target), restorableAheadMillis(target));
       status.setRestorableAgeMillis(age);
     }
-    long limit = limit(target, isLast, age);
+    long limit = maxAgeMillis(target, isNewest, age);
     return status.setLimitMillis(limit).setLate(!agesUnknown && limit > 0 && age > limit).build();
   }
 
-  private static long limit(TargetRecord target, boolean isLast, long age) {
+  private static long maxAgeMillis(TargetRecord target, boolean isNewest, long age) {
     long interval = target.getBackupIntervalMillis();
     if (target.getProgress().getContinuous()) {
       return SERVICE_LIMIT_MILLIS;
     }
-    if (isLast && (interval > 0 || age <= ONE_OFF_MILLIS)) {
+    if (isNewest && (interval > 0 || age <= ONE_OFF_MILLIS)) {
       return BACKUP_LIMIT_MILLIS;
     }
     return interval == 0 ? 0 : Math.max(BACKUP_LIMIT_MILLIS, 2 * interval);
@@ -130,22 +131,22 @@ record BackupAges(
    * clock is consulted too, because such a clock runs slowly and stands still while the group is
    * down.
    */
-  private long age(long label, long aheadMillis) {
-    long byGroup = groupMillis.orElse(wallMillis) - label;
-    long byClock = aheadMillis > CLOCK_SKEW_MILLIS ? wallMillis - (label - aheadMillis) : 0;
+  private long age(long timestamp, long aheadMillis) {
+    long byGroup = groupMillis.orElse(wallMillis) - timestamp;
+    long byClock = aheadMillis > CLOCK_SKEW_MILLIS ? wallMillis - (timestamp - aheadMillis) : 0;
     return Math.max(0, Math.max(byGroup, byClock));
   }
 
   private boolean isInTheFuture(TargetRecord target) {
-    long label = restorableMillis(target);
+    long timestamp = restorableMillis(target);
     long now = groupMillis.orElse(wallMillis + restorableAheadMillis(target));
-    return label > now + CLOCK_SKEW_MILLIS;
+    return timestamp > now + CLOCK_SKEW_MILLIS;
   }
 
   private static long restorableMillis(TargetRecord target) {
     ArchiveProgress progress = target.getProgress();
-    long label = Math.max(progress.getRestorableMillis(), progress.getBackupMillis());
-    return label > NO_LABEL ? label : 0;
+    long timestamp = Math.max(progress.getRestorableMillis(), progress.getBackupMillis());
+    return timestamp > NO_TIMESTAMP ? timestamp : 0;
   }
 
   private static long restorableAheadMillis(TargetRecord target) {

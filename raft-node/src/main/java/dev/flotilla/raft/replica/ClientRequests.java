@@ -57,7 +57,7 @@ final class ClientRequests {
    * The commands that are delayed while a backup determines a consistent cut across all groups, or
    * null if commands are not being delayed.
    */
-  private @Nullable List<ClientCall> held;
+  private @Nullable List<ClientCall> delayed;
 
   /** The id of the next proposal or read, unique until the replica restarts. */
   private long nextId = 1;
@@ -71,7 +71,7 @@ final class ClientRequests {
    * The leader hint for replies to stale reads, which lets clients avoid a replica that has lost
    * contact with its leader.
    */
-  private Reply hearsLeader = Reply.getDefaultInstance();
+  private Reply staleReadHint = Reply.getDefaultInstance();
 
   /** The latest time used by an answered read. */
   private long confirmedMillis;
@@ -91,15 +91,15 @@ final class ClientRequests {
     return nextId++;
   }
 
-  void leadership(boolean leads, long currentTerm, LeaderHint hint) {
+  void setLeadership(boolean leads, long currentTerm, LeaderHint hint) {
     leading = leads;
     term = currentTerm;
     leader = hint;
-    hearsLeader = Reply.newBuilder().setLeader(hint.toBuilder().clearAddress()).build();
+    staleReadHint = Reply.newBuilder().setLeader(hint.toBuilder().clearAddress()).build();
   }
 
-  void diskSpaceChanged(boolean now) {
-    hasSpace = now;
+  void diskSpaceChanged(boolean available) {
+    hasSpace = available;
   }
 
   /**
@@ -123,7 +123,7 @@ final class ClientRequests {
   }
 
   /** Accepts one request from the queue, or refuses it. */
-  void take(ClientCall call) {
+  void add(ClientCall call) {
     if (call.isExpired(context.nowNanos)) {
       refuse(call, ErrorCode.ERROR_CODE_TIMEOUT, "the request waited too long and was dropped");
       return;
@@ -140,17 +140,19 @@ final class ClientRequests {
       return;
     }
     if (kind == ClientCall.Kind.STALE_QUERY && leader.getNode() != 0 && call.minIndex() == 0) {
-      call.prepare(hearsLeader);
+      call.setReplyFields(staleReadHint);
     }
     if (kind == ClientCall.Kind.COMMAND && lacksSpaceFor(call.body())) {
       refuse(call, ErrorCode.ERROR_CODE_DISK_FULL, "the leader's disk is nearly full");
       return;
     }
-    if (kind == ClientCall.Kind.COMMAND && stateMachine.screensCommands() && screen(call)) {
+    if (kind == ClientCall.Kind.COMMAND
+        && stateMachine.screensCommands()
+        && tryAnswerWithoutLog(call)) {
       return;
     }
     switch (kind) {
-      case COMMAND -> (held == null ? commands : held).add(call);
+      case COMMAND -> (delayed == null ? commands : delayed).add(call);
       case QUERY -> queries.add(call);
       case LEASE_QUERY -> leaseQueries.add(call);
       case STALE_QUERY ->
@@ -167,7 +169,7 @@ final class ClientRequests {
   }
 
   /** Lets the state machine answer a command without logging it, and returns whether it did. */
-  private boolean screen(ClientCall call) {
+  private boolean tryAnswerWithoutLog(ClientCall call) {
     Optional<byte[]> result = stateMachine.screen(call.body().toByteArray(), leaderClock.millis());
     if (result.isEmpty()) {
       return false;
@@ -184,12 +186,12 @@ final class ClientRequests {
   }
 
   /** Starts delaying commands. The node's limit on in-flight requests bounds their number. */
-  void hold() {
-    held = new ArrayList<>();
+  void delayCommands() {
+    delayed = new ArrayList<>();
   }
 
-  boolean isHolding() {
-    return held != null;
+  boolean isDelaying() {
+    return delayed != null;
   }
 
   /**
@@ -197,12 +199,12 @@ final class ClientRequests {
    * refuse.
    */
   List<ClientCall> release() {
-    List<ClientCall> waiting = held == null ? List.of() : held;
-    held = null;
+    List<ClientCall> waiting = delayed == null ? List.of() : delayed;
+    delayed = null;
     return waiting;
   }
 
-  boolean hasGathered() {
+  boolean hasBatched() {
     return !commands.isEmpty() || !queries.isEmpty() || !leaseQueries.isEmpty();
   }
 
@@ -237,7 +239,7 @@ final class ClientRequests {
     long id = nextId();
     // Read the time before the round starts, because its heartbeats carry a time at least as late
     // to the quorum.
-    reads.ask(id, calls, lease ? leaseMillis() : leaderClock.millis());
+    reads.add(id, calls, lease ? leaseMillis() : leaderClock.millis());
     step.accept(new Input.Read(id, lease));
   }
 
@@ -256,12 +258,12 @@ final class ClientRequests {
    * always gets a separate entry.
    */
   private int endOfEntry(List<ClientCall> calls, int from) {
-    if (calls.get(from).isOwn()) {
+    if (calls.get(from).isInternal()) {
       return from + 1;
     }
     long bytes = 0;
     int to = from;
-    while (to < calls.size() && !calls.get(to).isOwn()) {
+    while (to < calls.size() && !calls.get(to).isInternal()) {
       bytes += calls.get(to).bytes() + CommandFrame.OVERHEAD_BYTES;
       if (to > from && bytes > context.options.limits().maxEntryBytes()) {
         break;
@@ -277,19 +279,19 @@ final class ClientRequests {
       bodies.add(calls.get(i).takeBody());
     }
     byte[] frame =
-        calls.getFirst().isOwn()
-            ? CommandFrame.encodeOwn(bodies.getFirst().toByteArray())
+        calls.getFirst().isInternal()
+            ? CommandFrame.encodeInternal(bodies.getFirst().toByteArray())
             : CommandFrame.encode(bodies);
     long id = nextId();
-    proposals.ask(id, calls, context.nowNanos);
+    proposals.add(id, calls, context.nowNanos);
     step.accept(new Input.Propose(id, leaderClock.millis(), frame));
   }
 
-  void accepted(long proposalId, long index, long entryTerm) {
+  void onAccepted(long proposalId, long index, long entryTerm) {
     proposals.accept(proposalId, index, entryTerm);
   }
 
-  void refused(long proposalId, Refusal reason) {
+  void onRefused(long proposalId, Refusal reason) {
     refuseAll(proposals.refuse(proposalId), reason);
   }
 
@@ -299,7 +301,7 @@ final class ClientRequests {
     return batch;
   }
 
-  void readRefused(long readId, Refusal reason) {
+  void onReadRefused(long readId, Refusal reason) {
     refuseAll(reads.take(readId).calls(), reason);
   }
 
@@ -319,9 +321,9 @@ final class ClientRequests {
    * Fails the pending reads, and replies UNKNOWN to the proposals after {@code committedIndex},
    * whose outcome depends on the next leader.
    */
-  void leadershipLost(long committedIndex) {
+  void onLeadershipLost(long committedIndex) {
     for (ClientCall call : proposals.takeAfter(committedIndex)) {
-      undecided(call, ErrorCode.ERROR_CODE_LEADERSHIP_LOST, "leadership was lost");
+      replyUnknown(call, ErrorCode.ERROR_CODE_LEADERSHIP_LOST, "leadership was lost");
     }
     for (ClientCall call : reads.takeAll()) {
       refuse(call, ErrorCode.ERROR_CODE_NOT_LEADER, "leadership was lost");
@@ -331,7 +333,7 @@ final class ClientRequests {
   void expire() {
     proposals.expire(
         context.nowNanos,
-        call -> undecided(call, ErrorCode.ERROR_CODE_TIMEOUT, "not committed in time"));
+        call -> replyUnknown(call, ErrorCode.ERROR_CODE_TIMEOUT, "not committed in time"));
     reads.expire(
         context.nowNanos,
         call -> refuse(call, ErrorCode.ERROR_CODE_TIMEOUT, "no quorum answered in time"));
@@ -342,18 +344,18 @@ final class ClientRequests {
   }
 
   boolean isIdle() {
-    return proposals.isEmpty() && reads.isEmpty() && !hasGathered() && !isHolding();
+    return proposals.isEmpty() && reads.isEmpty() && !hasBatched() && !isDelaying();
   }
 
   /** Fails all pending requests because the replica or the node stops. */
   void close(ErrorCode error, String message) {
     commands.addAll(release());
-    for (List<ClientCall> gathered : List.of(commands, queries, leaseQueries)) {
-      gathered.forEach(call -> refuse(call, error, message));
-      gathered.clear();
+    for (List<ClientCall> batched : List.of(commands, queries, leaseQueries)) {
+      batched.forEach(call -> refuse(call, error, message));
+      batched.clear();
     }
     for (ClientCall call : proposals.takeAfter(Long.MIN_VALUE)) {
-      undecided(call, error, message);
+      replyUnknown(call, error, message);
     }
     for (ClientCall call : reads.takeAll()) {
       refuse(call, error, message);
@@ -373,7 +375,7 @@ final class ClientRequests {
     }
   }
 
-  private void undecided(ClientCall call, ErrorCode error, String message) {
+  private void replyUnknown(ClientCall call, ErrorCode error, String message) {
     Reply.Builder reply = ReplyOutbox.refusal(Outcome.OUTCOME_UNKNOWN, error, message);
     if (context.replies.answer(call, reply.setLeader(leader).setTerm(term))) {
       metrics.proposalsUnknown.incrementAndGet();

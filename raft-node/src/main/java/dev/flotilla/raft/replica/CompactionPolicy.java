@@ -12,7 +12,7 @@ import java.util.concurrent.TimeUnit;
  * <p>First the state machine is flushed. Then the log is compacted up to the flushed position,
  * minus a reserve for slow followers, but not past an entry that a backup agent (a process that
  * archives the log) still needs. The size limit of the node's shared log overrides that; see {@link
- * #giveUp}.
+ * #dropRetention}.
  */
 final class CompactionPolicy {
   private static final long RETRY_NANOS = 1_000_000_000L;
@@ -44,7 +44,7 @@ final class CompactionPolicy {
   private long notBeforeNanos;
 
   /** The index up to which no entries are retained for backup agents. */
-  private long givenUpIndex;
+  private long retentionFloor;
 
   /** The index up to which the last compaction was requested. */
   private long requestedIndex;
@@ -72,7 +72,7 @@ final class CompactionPolicy {
     return TimeUnit.SECONDS.toNanos(Math.min(snapshotBytes / bytesPerSecond, MAX_TRANSFER_SECONDS));
   }
 
-  void applied(long count, long size) {
+  void onApplied(long count, long size) {
     entries += count;
     bytes += size;
   }
@@ -86,7 +86,7 @@ final class CompactionPolicy {
   }
 
   /** Schedules a retry after the flush failed because the disk is full. */
-  void failed(long nowNanos) {
+  void onFlushFailed(long nowNanos) {
     flushing = false;
     forced = false;
     entries += entriesAtFlush;
@@ -99,7 +99,7 @@ final class CompactionPolicy {
    *
    * @param force whether to keep no reserve, because the node's shared log must shrink
    */
-  void begin(boolean force) {
+  void beginFlush(boolean force) {
     flushing = true;
     forced = force;
     entriesAtFlush = entries;
@@ -115,8 +115,8 @@ final class CompactionPolicy {
   /**
    * Stops retaining the entries up to {@code index}, even if backup agents have not archived them.
    */
-  void giveUp(long index) {
-    givenUpIndex = index;
+  void dropRetention(long index) {
+    retentionFloor = index;
     // Makes a compaction due.
     bytes = Math.max(bytes, compactBytes);
   }
@@ -125,16 +125,16 @@ final class CompactionPolicy {
    * Returns the index after which entries are retained, given that the agents have archived
    * everything up to {@code archived}.
    */
-  long keptAfter(long archived) {
-    return Math.max(archived, givenUpIndex);
+  long retainedAfter(long archived) {
+    return Math.max(archived, retentionFloor);
   }
 
   /**
    * Returns the index up to which to compact, once the state up to {@code flushedIndex} is durable.
    */
-  long end(long flushedIndex, GroupLog log, long archived) {
+  long endFlush(long flushedIndex, GroupLog log, long archived) {
     flushing = false;
-    requestedIndex = Math.min(beforeReserve(flushedIndex, log), keptAfter(archived));
+    requestedIndex = Math.min(indexBeforeReserve(flushedIndex, log), retainedAfter(archived));
     return requestedIndex;
   }
 
@@ -146,16 +146,16 @@ final class CompactionPolicy {
     return forced && log.base().index() < requestedIndex;
   }
 
-  private long beforeReserve(long flushedIndex, GroupLog log) {
+  private long indexBeforeReserve(long flushedIndex, GroupLog log) {
     if (forced) {
       return flushedIndex;
     }
-    long held = log.lastIndex() - log.base().index();
-    if (held <= 0 || keepBytes <= 0) {
+    long entryCount = log.lastIndex() - log.base().index();
+    if (entryCount <= 0 || keepBytes <= 0) {
       return flushedIndex;
     }
     // Entries differ in size; the mean is accurate enough for a reserve.
-    long meanBytes = Math.max(1, log.sizeBytes() / held);
+    long meanBytes = Math.max(1, log.sizeBytes() / entryCount);
     return Math.min(flushedIndex, log.lastIndex() - keepBytes / meanBytes);
   }
 }

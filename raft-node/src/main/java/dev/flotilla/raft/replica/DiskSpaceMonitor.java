@@ -25,7 +25,7 @@ public final class DiskSpaceMonitor {
   private static final long SHORT_INTERVAL_NANOS = 50_000_000L;
 
   /** Below this multiple of the reserve, the disk could fill up within a second. */
-  private static final int CLOSE_FACTOR = 4;
+  private static final int FAST_POLL_FACTOR = 4;
 
   private static final int CRITICAL_DIVISOR = 4;
 
@@ -147,7 +147,8 @@ public final class DiskSpaceMonitor {
       full = nowFull;
       critical = usable < reserveBytes / CRITICAL_DIVISOR;
       low = usable < LOW_FACTOR * reserveBytes;
-      intervalNanos = usable < CLOSE_FACTOR * reserveBytes ? SHORT_INTERVAL_NANOS : INTERVAL_NANOS;
+      intervalNanos =
+          usable < FAST_POLL_FACTOR * reserveBytes ? SHORT_INTERVAL_NANOS : INTERVAL_NANOS;
       metrics.diskFull.set(full);
     } catch (IOException e) {
       // A failed measurement changes nothing: if the disk is broken, the log fails.

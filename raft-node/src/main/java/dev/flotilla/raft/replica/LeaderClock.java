@@ -27,7 +27,7 @@ final class LeaderClock {
   private final Clock clock;
   private final LongSupplier quorumMillis;
   private long groupNanos;
-  private long atNanos;
+  private long lastReadNanos;
   private long comparedNanos;
 
   /** Remaining lag behind the quorum's wall clocks. */
@@ -46,38 +46,39 @@ final class LeaderClock {
   LeaderClock(Clock clock, long lastMillis, LongSupplier quorumMillis) {
     this.clock = clock;
     this.quorumMillis = quorumMillis;
-    this.atNanos = clock.nanoTime();
+    this.lastReadNanos = clock.nanoTime();
     this.groupNanos = lastMillis * NANOS_PER_MILLI;
-    this.comparedNanos = atNanos - COMPARE_EVERY_NANOS;
-    this.offsetNanos = groupNanos - atNanos;
+    this.comparedNanos = lastReadNanos - COMPARE_EVERY_NANOS;
+    this.offsetNanos = groupNanos - lastReadNanos;
   }
 
   /** Moves this clock to a time received from another replica, if that is later. */
-  void note(long groupMillis) {
+  void advanceTo(long groupMillis) {
     if (groupMillis * NANOS_PER_MILLI > groupNanos) {
       millis();
       groupNanos = Math.max(groupNanos, groupMillis * NANOS_PER_MILLI);
-      offsetNanos = groupNanos - atNanos;
+      offsetNanos = groupNanos - lastReadNanos;
     }
   }
 
   /**
    * Called when this replica becomes leader: the next reading compares with the wall clocks first.
    */
-  void lead() {
+  void onElected() {
     comparedNanos = clock.nanoTime() - COMPARE_EVERY_NANOS;
   }
 
   /** Advances the clock, and returns the group's time in milliseconds since 1970. */
   long millis() {
     long now = clock.nanoTime();
-    long elapsed = Math.max(0, now - atNanos);
-    atNanos = now;
+    long elapsed = Math.max(0, now - lastReadNanos);
+    lastReadNanos = now;
     groupNanos += elapsed;
     if (now - comparedNanos >= COMPARE_EVERY_NANOS) {
       comparedNanos = now;
-      long reached = quorumMillis.getAsLong();
-      behindNanos = reached == WallClocks.UNKNOWN ? 0 : reached * NANOS_PER_MILLI - groupNanos;
+      long quorumTime = quorumMillis.getAsLong();
+      behindNanos =
+          quorumTime == WallClocks.UNKNOWN ? 0 : quorumTime * NANOS_PER_MILLI - groupNanos;
     }
     long step =
         behindNanos > JUMP_NANOS
@@ -85,7 +86,7 @@ final class LeaderClock {
             : Math.clamp(behindNanos, -elapsed / SLEW_DIVISOR, elapsed / SLEW_DIVISOR);
     groupNanos += step;
     behindNanos -= step;
-    offsetNanos = groupNanos - atNanos;
+    offsetNanos = groupNanos - lastReadNanos;
     return groupNanos / NANOS_PER_MILLI;
   }
 
@@ -104,13 +105,13 @@ final class LeaderClock {
    * a second or unknown.
    */
   long aheadMillis() {
-    long reached = quorumMillis.getAsLong();
-    if (reached == WallClocks.UNKNOWN) {
+    long quorumTime = quorumMillis.getAsLong();
+    if (quorumTime == WallClocks.UNKNOWN) {
       return 0;
     }
     // Predict the next reading without updating the clock.
-    long elapsed = Math.max(0, clock.nanoTime() - atNanos);
-    long aheadNanos = groupNanos + elapsed - elapsed / SLEW_DIVISOR - reached * NANOS_PER_MILLI;
+    long elapsed = Math.max(0, clock.nanoTime() - lastReadNanos);
+    long aheadNanos = groupNanos + elapsed - elapsed / SLEW_DIVISOR - quorumTime * NANOS_PER_MILLI;
     return aheadNanos > JUMP_NANOS ? aheadNanos / NANOS_PER_MILLI : 0;
   }
 }

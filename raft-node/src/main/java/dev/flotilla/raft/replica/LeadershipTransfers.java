@@ -21,66 +21,70 @@ public final class LeadershipTransfers {
   private static final long NANOS_PER_MILLI = 1_000_000L;
 
   private static final class Request {
-    private final SortedMap<Integer, Transfer> ended = new TreeMap<>();
-    private final SortedMap<Integer, Replica> open = new TreeMap<>();
+    private final SortedMap<Integer, Transfer> results = new TreeMap<>();
+    private final SortedMap<Integer, Replica> pending = new TreeMap<>();
     private final long deadlineNanos;
-    private final CompletableFuture<TransferLeadershipReply> answer;
+    private final CompletableFuture<TransferLeadershipReply> future;
 
-    Request(long deadlineNanos, CompletableFuture<TransferLeadershipReply> answer) {
+    Request(long deadlineNanos, CompletableFuture<TransferLeadershipReply> future) {
       this.deadlineNanos = deadlineNanos;
-      this.answer = answer;
+      this.future = future;
     }
 
     void complete() {
-      answer.complete(TransferLeadershipReply.newBuilder().addAllTransfers(ended.values()).build());
+      future.complete(
+          TransferLeadershipReply.newBuilder().addAllTransfers(results.values()).build());
     }
   }
 
   private final List<Request> requests = new ArrayList<>();
 
   public void start(
-      TransferLeadershipRequest wanted,
-      CompletableFuture<TransferLeadershipReply> answer,
+      TransferLeadershipRequest parameters,
+      CompletableFuture<TransferLeadershipReply> future,
       SortedMap<Integer, Replica> replicas,
       long nowNanos) {
     long millis =
-        wanted.getTimeoutMillis() == 0
+        parameters.getTimeoutMillis() == 0
             ? DEFAULT_TIMEOUT_MILLIS
-            : Math.min(MAX_TIMEOUT_MILLIS, Integer.toUnsignedLong(wanted.getTimeoutMillis()));
-    Request request = new Request(nowNanos + millis * NANOS_PER_MILLI, answer);
-    if (wanted.getGroup() == 0) {
+            : Math.min(MAX_TIMEOUT_MILLIS, Integer.toUnsignedLong(parameters.getTimeoutMillis()));
+    Request request = new Request(nowNanos + millis * NANOS_PER_MILLI, future);
+    if (parameters.getGroup() == 0) {
       for (Replica replica : replicas.values()) {
-        if (replica.leads()) {
-          request.open.put(replica.group, replica);
+        if (replica.isLeader()) {
+          request.pending.put(replica.group, replica);
         }
       }
     } else {
-      Replica replica = replicas.get(wanted.getGroup());
+      Replica replica = replicas.get(parameters.getGroup());
       if (replica == null) {
-        end(request, wanted.getGroup(), false, 0, "this node does not host the group");
-      } else if (!replica.leads()) {
-        end(request, replica.group, false, replica.leader(), "this node does not lead the group");
+        recordResult(request, parameters.getGroup(), false, 0, "this node does not host the group");
+      } else if (!replica.isLeader()) {
+        recordResult(
+            request, replica.group, false, replica.leader(), "this node does not lead the group");
       } else {
-        request.open.put(replica.group, replica);
+        request.pending.put(replica.group, replica);
       }
     }
     requests.add(request);
-    for (Replica replica : List.copyOf(request.open.values())) {
-      replica.transfers.start(wanted.getTarget(), ended -> ended(request, replica, ended));
+    for (Replica replica : List.copyOf(request.pending.values())) {
+      replica.transfers.start(
+          parameters.getTarget(), ended -> onTransferEnded(request, replica, ended));
     }
-    finish(nowNanos);
+    completeFinished(nowNanos);
   }
 
-  private void ended(Request request, Replica replica, Effect.TransferEnded ended) {
-    if (request.open.remove(replica.group) != null) {
+  private void onTransferEnded(Request request, Replica replica, Effect.TransferEnded ended) {
+    if (request.pending.remove(replica.group) != null) {
       boolean done = ended.newLeader() != 0;
       int leader = done ? ended.newLeader() : replica.leader();
-      end(request, replica.group, done, leader, ended.reason());
+      recordResult(request, replica.group, done, leader, ended.reason());
     }
   }
 
-  private static void end(Request request, int group, boolean done, int leader, String message) {
-    request.ended.put(
+  private static void recordResult(
+      Request request, int group, boolean done, int leader, String message) {
+    request.results.put(
         group,
         Transfer.newBuilder()
             .setGroup(group)
@@ -90,13 +94,13 @@ public final class LeadershipTransfers {
             .build());
   }
 
-  public void finish(long nowNanos) {
+  public void completeFinished(long nowNanos) {
     for (Iterator<Request> all = requests.iterator(); all.hasNext(); ) {
       Request request = all.next();
-      if (!request.open.isEmpty() && nowNanos - request.deadlineNanos < 0) {
+      if (!request.pending.isEmpty() && nowNanos - request.deadlineNanos < 0) {
         continue;
       }
-      giveUp(request, "not done in time");
+      failPendingAndComplete(request, "not done in time");
       all.remove();
     }
   }
@@ -111,16 +115,16 @@ public final class LeadershipTransfers {
 
   public void close() {
     for (Request request : requests) {
-      giveUp(request, "the node has stopped");
+      failPendingAndComplete(request, "the node has stopped");
     }
     requests.clear();
   }
 
-  private static void giveUp(Request request, String message) {
-    for (Replica replica : request.open.values()) {
-      end(request, replica.group, false, replica.leader(), message);
+  private static void failPendingAndComplete(Request request, String message) {
+    for (Replica replica : request.pending.values()) {
+      recordResult(request, replica.group, false, replica.leader(), message);
     }
-    request.open.clear();
+    request.pending.clear();
     request.complete();
   }
 }

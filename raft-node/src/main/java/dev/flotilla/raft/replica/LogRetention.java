@@ -20,18 +20,18 @@ public final class LogRetention {
   /** The archived index if no agent needs any entry. */
   static final long ALL_ARCHIVED = Long.MAX_VALUE;
 
-  private record Order(Map<Integer, Long> archived, long untilNanos) {}
+  private record RetentionLease(Map<Integer, Long> archivedIndex, long untilNanos) {}
 
-  private final SortedMap<String, Order> orders = new TreeMap<>();
+  private final SortedMap<String, RetentionLease> leases = new TreeMap<>();
 
   private SortedMap<String, TargetRecord> targets = new TreeMap<>();
 
   /** The group whose replicated clock timestamps the backups. */
   private int clockGroup;
 
-  public synchronized void show(Map<String, TargetRecord> recorded, int groupOfLabels) {
+  public synchronized void setTargets(Map<String, TargetRecord> recorded, int newClockGroup) {
     targets = new TreeMap<>(recorded);
-    clockGroup = groupOfLabels;
+    clockGroup = newClockGroup;
   }
 
   /** Returns the backup status, or empty if no agent has reported progress. */
@@ -48,15 +48,15 @@ public final class LogRetention {
     return Optional.of(new BackupAges(targets, groupMillis, clock.wallMillis()).status());
   }
 
-  public synchronized void keep(String agent, Map<Integer, Long> archived, long untilNanos) {
-    orders.put(agent, new Order(new TreeMap<>(archived), untilNanos));
+  public synchronized void renew(String agent, Map<Integer, Long> archived, long untilNanos) {
+    leases.put(agent, new RetentionLease(new TreeMap<>(archived), untilNanos));
   }
 
   /** Returns the group's last index that every agent has archived. */
-  synchronized long archived(int group, long nowNanos) {
-    orders.values().removeIf(order -> nowNanos - order.untilNanos() >= 0);
-    return orders.values().stream()
-        .mapToLong(order -> order.archived().getOrDefault(group, 0L))
+  synchronized long archivedIndex(int group, long nowNanos) {
+    leases.values().removeIf(lease -> nowNanos - lease.untilNanos() >= 0);
+    return leases.values().stream()
+        .mapToLong(lease -> lease.archivedIndex().getOrDefault(group, 0L))
         .min()
         .orElse(ALL_ARCHIVED);
   }

@@ -7,11 +7,11 @@ import java.util.EnumMap;
 /**
  * Limits log lines about a replica's role changes. A replica that cannot win a pre-vote alternates
  * between follower and pre-candidate in the same term; each such change is logged once a minute.
- * Leader changes are always logged, but at most {@value #MAX_A_MINUTE} times per minute in one
+ * Leader changes are always logged, but at most {@value #MAX_PER_MINUTE} times per minute in one
  * term. Confined to the node's event loop thread.
  */
 final class LogThrottle {
-  static final int MAX_A_MINUTE = 20;
+  static final int MAX_PER_MINUTE = 20;
   private static final long MINUTE_NANOS = 60_000_000_000L;
 
   /** When each role was last logged since the last leader change. */
@@ -19,13 +19,13 @@ final class LogThrottle {
 
   private long term;
   private int leader;
-  private long minuteNanos;
+  private long minuteStartNanos;
   private int loggedThisMinute;
   private long suppressed;
 
-  boolean isDue(RoleChanged change, long nowNanos) {
-    if (change.term() != term || nowNanos - minuteNanos >= MINUTE_NANOS) {
-      minuteNanos = nowNanos;
+  boolean shouldLog(RoleChanged change, long nowNanos) {
+    if (change.term() != term || nowNanos - minuteStartNanos >= MINUTE_NANOS) {
+      minuteStartNanos = nowNanos;
       loggedThisMinute = 0;
     }
     if (change.term() != term || change.leader() != leader) {
@@ -34,7 +34,7 @@ final class LogThrottle {
       logged.clear();
     }
     Long loggedNanos = logged.get(change.role());
-    if (loggedThisMinute == MAX_A_MINUTE
+    if (loggedThisMinute == MAX_PER_MINUTE
         || (loggedNanos != null && nowNanos - loggedNanos < MINUTE_NANOS)) {
       suppressed++;
       return false;

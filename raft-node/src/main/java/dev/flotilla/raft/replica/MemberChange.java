@@ -63,7 +63,7 @@ final class MemberChange {
   /** The node to remove, or 0 if there is none. */
   private final int removedNode;
 
-  private final String goal;
+  private final String description;
   private final long timeoutMillis;
   private final long term;
   private Stage stage = Stage.STARTING;
@@ -94,7 +94,7 @@ final class MemberChange {
     address = added.getAddress();
     removedNode =
         request.hasReplace() ? request.getReplace().getNode() : request.getRemove().getNode();
-    goal =
+    description =
         switch (request.getChangeCase()) {
           case ADD -> "adding node " + addedNode;
           case REMOVE -> "removing node " + removedNode;
@@ -112,8 +112,8 @@ final class MemberChange {
   }
 
   /** Returns a description of the change, such as "adding node 4". */
-  String goal() {
-    return goal;
+  String description() {
+    return description;
   }
 
   boolean hasEnded() {
@@ -157,7 +157,7 @@ final class MemberChange {
           stepAccepted ? "done" : "nothing to do: already in effect");
       return;
     }
-    if (!replica.leads() || status.term() != term) {
+    if (!replica.isLeader() || status.term() != term) {
       abandon("this node lost the leadership");
       return;
     }
@@ -251,7 +251,7 @@ final class MemberChange {
       return "node " + removedNode + " is the group's last voter";
     }
     long timeoutNanos = context.options.raft().electionTimeoutMaxNanos();
-    List<String> silent =
+    List<String> unresponsive =
         target.voters().stream()
             .filter(node ->
                 node != context.options.node()
@@ -261,11 +261,11 @@ final class MemberChange {
             .sorted()
             .map(node -> "node " + node)
             .toList();
-    int alive = target.voters().size() - silent.size();
+    int alive = target.voters().size() - unresponsive.size();
     return alive > target.voters().size() / 2
         ? null
         : "without node %s only %s of %s voters answer, and the group would stop; no answer from %s"
-            .formatted(removedNode, alive, target.voters().size(), String.join(", ", silent));
+            .formatted(removedNode, alive, target.voters().size(), String.join(", ", unresponsive));
   }
 
   /**
@@ -273,12 +273,12 @@ final class MemberChange {
    * timeout.
    */
   private boolean proposeStep(Membership target, CoreStatus status) {
-    Refusal refusal = replica.change(target);
+    Refusal refusal = replica.changeMembership(target);
     if (refusal == null) {
       return true;
     }
     if (refusal == Refusal.INVALID || context.nowNanos - stepDeadlineNanos >= 0) {
-      stepRefused(
+      onStepRefused(
           switch (refusal) {
             case NOT_LEADER -> "this node does not lead the group";
             case TRANSFERRING -> "leadership is being transferred";
@@ -294,7 +294,7 @@ final class MemberChange {
     return false;
   }
 
-  private void stepRefused(String reason) {
+  private void onStepRefused(String reason) {
     if (stage == Stage.ROLLING_BACK) {
       end(
           ChangeStage.CHANGE_STAGE_UNKNOWN,
@@ -408,10 +408,10 @@ final class MemberChange {
         context.options.name(),
         replica.name,
         term,
-        goal,
+        description,
         changeStage == ChangeStage.CHANGE_STAGE_DONE ? "done" : changeStage,
         message);
-    report(changeStage, goal + ": " + message, replica.status());
+    report(changeStage, description + ": " + message, replica.status());
   }
 
   private void report(ChangeStage changeStage, String message, CoreStatus status) {
@@ -439,7 +439,7 @@ final class MemberChange {
           "{} {}: could not report the progress of {}",
           context.options.name(),
           replica.name,
-          goal,
+          description,
           e);
     }
   }

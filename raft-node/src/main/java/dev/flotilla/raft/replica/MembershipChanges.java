@@ -36,24 +36,24 @@ public final class MembershipChanges {
       SortedMap<Integer, Replica> replicas) {
     int group = request.getGroup();
     Replica replica = replicas.get(group);
-    MemberChange before = running.get(group);
+    MemberChange previous = running.get(group);
     if (replica == null) {
       listener.progress(refusal("this node does not host group " + group));
       return;
     }
     MemberChange change = new MemberChange(context, replica, request, listener);
-    if (!replica.leads()) {
+    if (!replica.isLeader()) {
       change.refuse(
           "this node does not lead "
               + replica.name
               + (replica.leader() == 0 ? "" : ", node " + replica.leader() + " does"));
       return;
     }
-    if (before != null && request.hasRemove()) {
-      before.cancelIfWaitingFor(request.getRemove().getNode());
+    if (previous != null && request.hasRemove()) {
+      previous.cancelIfWaitingFor(request.getRemove().getNode());
     }
-    if (before != null && !before.hasEnded()) {
-      change.refuse("one change at a time: this node is " + before.goal() + " already");
+    if (previous != null && !previous.hasEnded()) {
+      change.refuse("one change at a time: this node is " + previous.description() + " already");
       return;
     }
     String error = change.validationError();

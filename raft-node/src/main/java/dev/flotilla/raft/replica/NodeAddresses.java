@@ -26,7 +26,7 @@ public final class NodeAddresses {
    *
    * @param advertised the address in the membership, which may be empty
    */
-  public String of(int node, String advertised) {
+  public String resolve(int node, String advertised) {
     return options.addressOf(node, registered.getOrDefault(node, advertised));
   }
 

@@ -62,7 +62,7 @@ public final class PeerOutbox {
   }
 
   public void addKeepAlive(int node) {
-    if (takesPulses(node)) {
+    if (acceptsPulses(node)) {
       pulsesTo(node).setKeepAlive(true);
     } else {
       immediate.computeIfAbsent(node, peer -> new Pending()).batch.setKeepAlive(true);
@@ -82,12 +82,13 @@ public final class PeerOutbox {
    */
   void add(int group, Effect.Send send, long incarnation, long groupMillis) {
     Message message = send.message();
-    boolean now = send.when() == Effect.SendTiming.IMMEDIATE;
+    boolean isImmediate = send.when() == Effect.SendTiming.IMMEDIATE;
     Pending pending =
-        (now ? immediate : afterDurable).computeIfAbsent(message.to(), peer -> new Pending());
+        (isImmediate ? immediate : afterDurable)
+            .computeIfAbsent(message.to(), peer -> new Pending());
     pending.batch.addMessages(MessageCodec.encode(group, message, incarnation, groupMillis));
     // Never send AFTER_DURABLE messages early. They are only replies and votes, which are small.
-    if (now) {
+    if (isImmediate) {
       pending.bytes += sizeOf(message);
       if (pending.bytes >= BATCH_BYTES) {
         send(message.to(), pending);
@@ -95,8 +96,8 @@ public final class PeerOutbox {
     }
   }
 
-  boolean takesPulses(int node) {
-    return transport.takesPulses(node);
+  boolean acceptsPulses(int node) {
+    return transport.acceptsPulses(node);
   }
 
   /**
@@ -117,22 +118,22 @@ public final class PeerOutbox {
 
   /** Sends both queues together. Call only when all writes so far are durable. */
   public void sendAll() {
-    for (Map.Entry<Integer, Pending> held : afterDurable.entrySet()) {
-      Pending pending = held.getValue();
+    for (Map.Entry<Integer, Pending> deferred : afterDurable.entrySet()) {
+      Pending pending = deferred.getValue();
       if (pending.batch.getMessagesCount() > 0) {
-        Pending now = immediate.computeIfAbsent(held.getKey(), peer -> new Pending());
-        now.batch.addAllMessages(pending.batch.getMessagesList());
+        Pending outgoing = immediate.computeIfAbsent(deferred.getKey(), peer -> new Pending());
+        outgoing.batch.addAllMessages(pending.batch.getMessagesList());
         pending.batch = MessageBatch.newBuilder();
       }
     }
     sendImmediate();
     if (!pulses.isEmpty()) {
-      pulses.forEach((peer, batch) -> transport.sendPulse(peer, withReport(batch)));
+      pulses.forEach((peer, batch) -> transport.sendPulse(peer, buildWithNodeStatus(batch)));
       pulses.clear();
     }
   }
 
-  private MessageBatch withReport(MessageBatch.Builder batch) {
+  private MessageBatch buildWithNodeStatus(MessageBatch.Builder batch) {
     return batch
         .setWallMillis(clock.wallMillis())
         .setUptimeMillis(uptimeMillis())
@@ -144,7 +145,7 @@ public final class PeerOutbox {
     if (pending.batch.getMessagesCount() == 0 && !pending.batch.getKeepAlive()) {
       return;
     }
-    MessageBatch batch = withReport(pending.batch);
+    MessageBatch batch = buildWithNodeStatus(pending.batch);
     pending.batch = MessageBatch.newBuilder();
     pending.bytes = 0;
     transport.send(peer, batch);

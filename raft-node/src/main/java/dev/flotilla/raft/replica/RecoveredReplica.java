@@ -12,7 +12,7 @@ import dev.flotilla.raft.snapshot.SnapshotStore;
  */
 public record RecoveredReplica(
     ReplicaSpec spec,
-    ReplicaFolder folder,
+    ReplicaDirectory directory,
     GroupLog log,
     SnapshotStore snapshots,
     StateMachineHandle stateMachine,

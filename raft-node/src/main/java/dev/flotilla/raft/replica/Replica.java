@@ -54,12 +54,12 @@ public final class Replica implements Effects {
   public final int group;
   public final String name;
   public final GroupMetrics metrics;
-  public final ReplicaFolder folder;
+  public final ReplicaDirectory directory;
   public final ReplicaTransfers transfers;
   public final ReplicaMembers members;
   public final ReplicaCuts cuts;
   public final ReplicaCompaction compaction;
-  public final Presence presence;
+  public final RollCallResponder rollCalls;
   private final ClientRequests requests;
   private final ReplicaSender sender;
   private final LeaderClock leaderClock;
@@ -88,8 +88,8 @@ public final class Replica implements Effects {
   /** Term and vote written in this pass and not yet reported as durable. */
   private @Nullable HardState writtenHardState;
 
-  /** The earliest time at which the {@link ElectionPacer} allows the next election. */
-  private long electionTurnNanos = Long.MIN_VALUE;
+  /** The earliest time at which the {@link ElectionRateLimiter} allows the next election. */
+  private long nextElectionNanos = Long.MIN_VALUE;
 
   private long wakeProposalId;
 
@@ -106,8 +106,8 @@ public final class Replica implements Effects {
     this.group = recovered.spec().group();
     this.name = recovered.spec().name();
     this.events = new ReplicaEvents(context.events, context.options.name(), group, name);
-    this.folder = recovered.folder();
-    ReplicaIdentity identity = folder.identity();
+    this.directory = recovered.directory();
+    ReplicaIdentity identity = directory.identity();
     this.stored = recovered.log();
     this.stateMachine = recovered.stateMachine();
     long applied = stateMachine.published.index();
@@ -116,7 +116,7 @@ public final class Replica implements Effects {
             context.options.node(),
             context.options.raft(),
             context.env.random().stream("raft/g" + group),
-            context.env.transport()::distanceNanos,
+            context.env.transport()::wanRttNanos,
             new RaftCore.Recovered(stored.hardState(), stored, applied, identity),
             context.nowNanos);
     this.members = new ReplicaMembers(context.addresses, core);
@@ -127,7 +127,8 @@ public final class Replica implements Effects {
             stateMachine.machine.clockMillis(),
             () -> core.reachedByQuorum(context.wallClocks::millis));
     this.sender = new ReplicaSender(context, group, identity.incarnation(), leaderClock, metrics);
-    this.presence = new Presence(context, core, identity.incarnation(), leaderClock, stateMachine);
+    this.rollCalls =
+        new RollCallResponder(context, core, identity.incarnation(), leaderClock, stateMachine);
     this.requests = new ClientRequests(context, stateMachine, leaderClock);
     this.applyQueue = new ApplyQueue(context, core, stateMachine, requests, leaderClock);
     this.transfers = new ReplicaTransfers(context, this);
@@ -140,7 +141,7 @@ public final class Replica implements Effects {
     publishLeadership();
   }
 
-  public boolean leads() {
+  public boolean isLeader() {
     return role == Role.LEADER && failure == null;
   }
 
@@ -187,8 +188,8 @@ public final class Replica implements Effects {
   }
 
   /** Returns as many of the committed entries in {@code from..to} as fit, possibly none. */
-  public List<Entry> committed(long from, long to, long maxBytes) {
-    long last = Math.min(to, applyQueue.target());
+  public List<Entry> readCommitted(long from, long to, long maxBytes) {
+    long last = Math.min(to, applyQueue.targetIndex());
     try {
       return from > last ? List.of() : stored.read(from, last, maxBytes);
     } catch (UncheckedIOException e) {
@@ -200,7 +201,7 @@ public final class Replica implements Effects {
     return failure == null && core.isQuiescent();
   }
 
-  public boolean has(int node) {
+  public boolean hasMember(int node) {
     return failure == null && status().membership().contains(node);
   }
 
@@ -224,7 +225,7 @@ public final class Replica implements Effects {
 
   /** Steps the core when a timer is due, and expires requests. */
   public void tick() {
-    if (failure == null && context.nowNanos >= core.nextDeadlineNanos() && hasTurn()) {
+    if (failure == null && context.nowNanos >= core.nextDeadlineNanos() && mayTick()) {
       step(new Input.Tick());
     }
     requests.expire();
@@ -233,14 +234,14 @@ public final class Replica implements Effects {
   }
 
   /** Returns whether the election rate limit allows the core's due timeout to fire now. */
-  private boolean hasTurn() {
-    if (role == Role.LEADER || !context.active.areMany()) {
+  private boolean mayTick() {
+    if (role == Role.LEADER || !context.active.hasManyReplicas()) {
       return true;
     }
-    if (electionTurnNanos < core.nextDeadlineNanos()) {
-      electionTurnNanos = context.elections.takeTurn(context.nowNanos);
+    if (nextElectionNanos < core.nextDeadlineNanos()) {
+      nextElectionNanos = context.elections.reserve(context.nowNanos);
     }
-    return context.nowNanos >= electionTurnNanos;
+    return context.nowNanos >= nextElectionNanos;
   }
 
   /** Handles a peer's message; {@code groupMillis} is its {@link LeaderClock} time, or 0. */
@@ -255,11 +256,11 @@ public final class Replica implements Effects {
     // Update the clock before the reply is sent, because heartbeat and vote replies confirm the
     // time. Ignore unknown nodes: a forged time could expire every key with a TTL.
     if (leader == message.from() || core.knows(message.from(), incarnation)) {
-      leaderClock.note(groupMillis);
+      leaderClock.advanceTo(groupMillis);
     }
   }
 
-  public void take(ClientCall call) {
+  public void addRequest(ClientCall call) {
     context.active.add(this);
     if (failure != null) {
       requests.refuse(
@@ -267,30 +268,30 @@ public final class Replica implements Effects {
     } else if (draining) {
       requests.refuse(call, ErrorCode.ERROR_CODE_SHUTTING_DOWN, "this node is shutting down");
     } else {
-      wake.noteClientRequest();
-      requests.take(call);
+      wake.onClientRequest();
+      requests.add(call);
     }
   }
 
-  /** Returns whether requests of this pass wait for {@link #submitGathered}. */
-  public boolean hasGathered() {
-    return requests.hasGathered();
+  /** Returns whether requests of this pass wait for {@link #submitBatched}. */
+  public boolean hasBatched() {
+    return requests.hasBatched();
   }
 
-  public void submitGathered() {
+  public void submitBatched() {
     requests.submit(this::step);
     if (failure != null) {
-      answerOpen(ErrorCode.ERROR_CODE_REPLICA_FAILED, "this replica stopped");
+      failPending(ErrorCode.ERROR_CODE_REPLICA_FAILED, "this replica stopped");
     }
   }
 
   public void handle(ApplyEvent.OfReplica event) {
     context.active.add(this);
     switch (event) {
-      case ApplyEvent.Applied applied -> applied(applied);
+      case ApplyEvent.Applied applied -> onApplied(applied);
       case ApplyEvent.Flushed flushed ->
-          step(compaction.flushed(flushed.position().index(), snapshots.lastBytes()));
-      case ApplyEvent.FlushFailed failed -> compaction.failed(failed.reason());
+          step(compaction.onFlushed(flushed.position().index(), snapshots.lastBytes()));
+      case ApplyEvent.FlushFailed failed -> compaction.onFlushFailed(failed.reason());
       case ApplyEvent.DiskSpaceChanged changed -> {
         metrics.waitsForSpace.set(!changed.hasSpace());
         requests.diskSpaceChanged(changed.hasSpace());
@@ -298,18 +299,18 @@ public final class Replica implements Effects {
       case ApplyEvent.Installed installed -> {
         long index = installed.base().index();
         metrics.snapshotsInstalled.incrementAndGet();
-        context.snapshots.installed(group, index);
+        context.snapshots.onInstalled(group, index);
         events.snapshotInstalled(index, term, leader);
       }
-      case ApplyEvent.CheckpointWanted wanted ->
-          snapshots.checkpointWanted(wanted.peer(), wanted.staging());
+      case ApplyEvent.CheckpointNeeded wanted ->
+          snapshots.startCheckpoint(wanted.peer(), wanted.staging());
       case ApplyEvent.CheckpointTaken taken ->
           snapshots.checkpointTaken(taken.staging(), applyQueue.baseAt(taken.position()));
       case ApplyEvent.SnapshotPublished published ->
-          snapshots.published(published.snapshot(), term);
+          snapshots.onPublished(published.snapshot(), term);
       case ApplyEvent.SnapshotFailed failed -> snapshotFailed(failed.reason());
       case ApplyEvent.SnapshotReceived received -> {
-        applyQueue.offered(received.directory());
+        applyQueue.setOffered(received.directory());
         step(new Input.SnapshotReceived(received.from(), received.term(), received.base()));
       }
       case ApplyEvent.SnapshotSent sent -> {
@@ -320,26 +321,26 @@ public final class Replica implements Effects {
     }
   }
 
-  private void applied(ApplyEvent.Applied event) {
+  private void onApplied(ApplyEvent.Applied event) {
     long index = event.position().index();
     long entries = applyQueue.applied(event);
     if (entries > 0) {
-      compaction.applied(entries, event.bytes());
+      compaction.onApplied(entries, event.bytes());
       step(new Input.Applied(index));
     }
-    members.applied(index);
+    members.onApplied(index);
     wake.update(event.wake(), index, context.nowNanos);
   }
 
   private void snapshotFailed(String reason) {
     log.warn("{} {}: no snapshot: {}", context.options.name(), name, reason);
-    for (int peer : snapshots.failed()) {
+    for (int peer : snapshots.onFailed()) {
       step(new Input.SnapshotSent(peer, false, 0));
     }
   }
 
   /** Starts a membership change in the core. Returns null when it started, else the reason. */
-  @Nullable Refusal change(Membership target) {
+  @Nullable Refusal changeMembership(Membership target) {
     changeProposalId = requests.nextId();
     changeRefusal = null;
     step(new Input.ChangeMembership(changeProposalId, leaderClock.millis(), target));
@@ -356,30 +357,30 @@ public final class Replica implements Effects {
     if (!mayProposeWake()) {
       return;
     }
-    Optional<byte[]> command = wake.due(context.nowNanos, leaderClock.millis());
+    Optional<byte[]> command = wake.dueCommand(context.nowNanos, leaderClock.millis());
     if (command.isEmpty()) {
       return;
     }
     if (requests.lacksSpaceFor(UnsafeByteOperations.unsafeWrap(command.get()))) {
-      wake.refused(context.nowNanos);
+      wake.onRefused(context.nowNanos);
       return;
     }
     wakeProposalId = requests.nextId();
     step(
         new Input.Propose(
-            wakeProposalId, leaderClock.millis(), CommandFrame.encodeOwn(command.get())));
+            wakeProposalId, leaderClock.millis(), CommandFrame.encodeInternal(command.get())));
   }
 
   /** Requires an applied entry of this term; until then the log may already hold the command. */
   private boolean mayProposeWake() {
-    return leads() && !draining && !requests.isHolding() && applyQueue.applied().term() == term;
+    return isLeader() && !draining && !requests.isDelaying() && applyQueue.applied().term() == term;
   }
 
   // ---------------------------------------------------------------- effects
 
   @Override
   public void emit(Effect effect) {
-    presence.publish();
+    rollCalls.publish();
     switch (effect) {
       case Effect.Append append -> {
         stored.append(append.entries());
@@ -395,43 +396,44 @@ public final class Replica implements Effects {
       case Effect.ApplyUpTo apply -> applyQueue.extend(apply.index());
       case Effect.ProposalAccepted accepted -> {
         if (accepted.proposalId() == wakeProposalId) {
-          wake.proposed(accepted.index(), context.nowNanos);
+          wake.onProposed(accepted.index(), context.nowNanos);
         } else if (accepted.proposalId() != changeProposalId) {
-          requests.accepted(accepted.proposalId(), accepted.index(), accepted.term());
+          requests.onAccepted(accepted.proposalId(), accepted.index(), accepted.term());
         }
       }
       case Effect.ProposalRefused refused -> {
         if (refused.proposalId() == wakeProposalId) {
-          wake.refused(context.nowNanos);
+          wake.onRefused(context.nowNanos);
         } else if (refused.proposalId() == changeProposalId) {
           changeRefusal = refused.reason();
         } else {
-          requests.refused(refused.proposalId(), refused.reason());
+          requests.onRefused(refused.proposalId(), refused.reason());
         }
       }
       case Effect.ReadReady ready -> {
-        cuts.readReady(ready.readId());
-        applyQueue.ready(requests.takeRead(ready), ready);
+        cuts.onReadReady(ready.readId());
+        applyQueue.addRead(requests.takeRead(ready), ready);
       }
-      case Effect.ReadRefused refused -> requests.readRefused(refused.readId(), refused.reason());
+      case Effect.ReadRefused refused -> requests.onReadRefused(refused.readId(), refused.reason());
       case Effect.SnapshotNeeded needed ->
-          snapshots.needed(needed.peer(), term, stored.base().index());
+          snapshots.request(needed.peer(), term, stored.base().index());
       case Effect.InstallSnapshot install -> install(install.base());
       case Effect.Compacted compacted -> {
         stored.compactTo(compacted.base());
-        context.snapshots.compacted(group, compacted.base().index());
+        context.snapshots.onCompacted(group, compacted.base().index());
         metrics.compactions.incrementAndGet();
       }
       case Effect.RoleChanged changed -> roleChanged(changed);
-      case Effect.TransferEnded ended -> transfers.ended(ended);
-      case Effect.UnknownPeerHeard heard -> events.unknownPeer(heard, term);
+      case Effect.TransferEnded ended -> transfers.onEnded(ended);
+      case Effect.UnknownPeerSeen seen -> events.unknownPeer(seen, term);
       case Effect.RemovalLearned learned -> events.removed(learned, term);
       case Effect.LogDiffers differs -> events.logDiffers(differs, term);
-      case Effect.LogDiffersFromQuorum diverged -> throw folder.markLogDiverged(diverged.index());
+      case Effect.LogDiffersFromQuorum diverged ->
+          throw directory.markLogDiverged(diverged.index());
       case Effect.MembershipChanged changed -> {
-        members.changed(changed.index());
+        members.onChanged(changed.index());
         publishLeadership();
-        events.members(changed, term, leader);
+        events.membersChanged(changed, term, leader);
       }
     }
   }
@@ -455,15 +457,15 @@ public final class Replica implements Effects {
     publishLeadership();
     if (!stillLeads) {
       if (role == Role.LEADER) {
-        leaderClock.lead();
+        leaderClock.onElected();
       }
       wake.forgetProposal();
       if (led) {
-        requests.leadershipLost(applyQueue.target());
-        snapshots.leadershipLost();
-        transfers.leadershipLost();
+        requests.onLeadershipLost(applyQueue.targetIndex());
+        snapshots.onLeadershipLost();
+        transfers.onLeadershipLost();
       }
-      events.role(changed, context.nowNanos);
+      events.roleChanged(changed, context.nowNanos);
     }
   }
 
@@ -473,7 +475,7 @@ public final class Replica implements Effects {
     boolean unknown = leader == 0 || (leader == context.options.node() && role != Role.LEADER);
     LeaderHint hint =
         unknown ? ReplyOutbox.hint(0, "", term) : ReplyOutbox.hint(leader, address, term);
-    requests.leadership(role == Role.LEADER, term, hint);
+    requests.setLeadership(role == Role.LEADER, term, hint);
     context.snapshots.exchange().acceptOnlyFrom(group, leader);
   }
 
@@ -487,8 +489,8 @@ public final class Replica implements Effects {
     if (writtenHardState != null) {
       try {
         long startedNanos = context.clock.nanoTime();
-        folder.saveHardState(writtenHardState);
-        context.elections.voteStored(context.clock.nanoTime() - startedNanos);
+        directory.saveHardState(writtenHardState);
+        context.elections.recordWrite(context.clock.nanoTime() - startedNanos);
       } catch (IOException e) {
         throw new StorageFailure("writing term and vote of " + name, e);
       }
@@ -496,9 +498,9 @@ public final class Replica implements Effects {
   }
 
   /** Notifies the core that all writes so far are durable, and installs a waiting snapshot. */
-  public void durable() {
+  public void onDurable() {
     if (failure == null) {
-      applyQueue.durable();
+      applyQueue.onDurable();
     }
     HardState hardState = writtenHardState;
     if (hardState != null) {
@@ -531,7 +533,7 @@ public final class Replica implements Effects {
     }
     applyQueue.submitReads(term);
     cuts.advance();
-    stateMachine.loopWaits = draining || applyQueue.isBehind();
+    stateMachine.wakeOnProgress = draining || applyQueue.isBehind();
   }
 
   /** Returns when this replica needs the next pass, on the monotonic clock. */
@@ -541,7 +543,7 @@ public final class Replica implements Effects {
     }
     long timeout =
         Math.max(
-            core.nextDeadlineNanos(), role == Role.LEADER ? Long.MIN_VALUE : electionTurnNanos);
+            core.nextDeadlineNanos(), role == Role.LEADER ? Long.MIN_VALUE : nextElectionNanos);
     long deadline = Math.min(timeout, requests.nextDeadlineNanos());
     deadline = Math.min(deadline, cuts.nextDeadlineNanos());
     if (mayProposeWake()) {
@@ -554,7 +556,7 @@ public final class Replica implements Effects {
   public void drain() {
     cuts.release();
     draining = true;
-    stateMachine.loopWaits = true;
+    stateMachine.wakeOnProgress = true;
   }
 
   /** Returns whether no request or entry is in flight. */
@@ -564,22 +566,22 @@ public final class Replica implements Effects {
 
   /** Fails all pending requests because the replica is closed or the node stops. */
   public void close(ErrorCode error, String message) {
-    answerOpen(error, message);
-    transfers.ended(new Effect.TransferEnded(0, message));
+    failPending(error, message);
+    transfers.onEnded(new Effect.TransferEnded(0, message));
   }
 
   private void fail(String reason, Throwable cause) {
     if (failure == null) {
       failure = reason + ": " + cause;
       events.failed(reason, cause, term);
-      answerOpen(ErrorCode.ERROR_CODE_REPLICA_FAILED, "this replica stopped");
-      transfers.ended(new Effect.TransferEnded(0, "the replica stopped"));
+      failPending(ErrorCode.ERROR_CODE_REPLICA_FAILED, "this replica stopped");
+      transfers.onEnded(new Effect.TransferEnded(0, "the replica stopped"));
     }
   }
 
   /** Fails every pending request, so that none is left without a reply (hazard H31). */
-  private void answerOpen(ErrorCode error, String message) {
-    presence.stop();
+  private void failPending(ErrorCode error, String message) {
+    rollCalls.stop();
     if (role == Role.LEADER) {
       sender.endPause();
     }

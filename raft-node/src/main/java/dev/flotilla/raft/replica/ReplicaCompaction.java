@@ -16,7 +16,7 @@ public final class ReplicaCompaction {
 
   private final ReplicaContext context;
   private final Replica replica;
-  private final GroupLog stored;
+  private final GroupLog groupLog;
   private final ApplyQueue applyQueue;
   private final CompactionPolicy policy;
 
@@ -27,16 +27,16 @@ public final class ReplicaCompaction {
   private boolean wasOverLimit;
 
   ReplicaCompaction(
-      ReplicaContext context, Replica replica, GroupLog stored, ApplyQueue applyQueue) {
+      ReplicaContext context, Replica replica, GroupLog groupLog, ApplyQueue applyQueue) {
     this.context = context;
     this.replica = replica;
-    this.stored = stored;
+    this.groupLog = groupLog;
     this.applyQueue = applyQueue;
-    this.policy = new CompactionPolicy(context.options.limits(), stored, context.nowNanos);
+    this.policy = new CompactionPolicy(context.options.limits(), groupLog, context.nowNanos);
   }
 
-  void applied(long entries, long bytes) {
-    policy.applied(entries, bytes);
+  void onApplied(long entries, long bytes) {
+    policy.onApplied(entries, bytes);
   }
 
   /**
@@ -46,7 +46,7 @@ public final class ReplicaCompaction {
    * @param snapshotBytes the size of the last snapshot, which includes data that the state's
    *     logical size omits
    */
-  Input.Compact flushed(long index, long snapshotBytes) {
+  Input.Compact onFlushed(long index, long snapshotBytes) {
     long stateBytes = Math.max(replica.stateSize().bytes(), snapshotBytes);
     long transferNanos =
         CompactionPolicy.transferNanos(stateBytes, context.options.snapshots().bytesPerSecond());
@@ -54,24 +54,24 @@ public final class ReplicaCompaction {
     boolean hasSpace = !context.disk.isLow(context.nowNanos);
     boolean isLarge = stateBytes > context.options.limits().maxWalBytes();
     return new Input.Compact(
-        policy.end(index, stored, archived()),
+        policy.endFlush(index, groupLog, archivedIndex()),
         hasSpace ? transferNanos : 0,
         hasSpace && (!policy.isForced() || (isLarge && !wasOverLimit)),
         isLarge);
   }
 
-  void failed(String reason) {
+  void onFlushFailed(String reason) {
     log.warn(
         "{} {}: the log cannot be compacted: {}", context.options.name(), replica.name, reason);
-    policy.failed(context.nowNanos);
+    policy.onFlushFailed(context.nowNanos);
   }
 
   /**
    * Returns the last index that backups have archived. When disk space is low, everything counts as
    * archived, because writes take priority.
    */
-  private long archived() {
-    long archived = context.retention.archived(replica.group, context.nowNanos);
+  private long archivedIndex() {
+    long archived = context.retention.archivedIndex(replica.group, context.nowNanos);
     return archived != LogRetention.ALL_ARCHIVED && context.disk.isLow(context.nowNanos)
         ? LogRetention.ALL_ARCHIVED
         : archived;
@@ -89,11 +89,11 @@ public final class ReplicaCompaction {
    */
   public void startNow(boolean isOverLimit) {
     // When disk space is low, the next compaction stops waiting for a lagging follower.
-    boolean waits =
+    boolean waitsForFollower =
         (wasOverLimit || !isOverLimit)
-            && policy.isForcedCompactionPending(stored)
+            && policy.isForcedCompactionPending(groupLog)
             && !context.disk.isLow(context.nowNanos);
-    if (!waits && policy.keptAfter(archived()) > stored.base().index()) {
+    if (!waitsForFollower && policy.retainedAfter(archivedIndex()) > groupLog.base().index()) {
       start(true, isOverLimit);
     }
   }
@@ -102,7 +102,7 @@ public final class ReplicaCompaction {
    * Compacts the log if that makes a stored snapshot obsolete, because the snapshot may hold
    * long-deleted data.
    */
-  public void startPastSnapshot() {
+  public void startIfSnapshotIsStale() {
     long applied = applyQueue.applied().index();
     if (context.snapshots.exchange().store(replica.group).hasUnusedBefore(applied)) {
       startNow(false);
@@ -114,22 +114,22 @@ public final class ReplicaCompaction {
    *
    * @param excessBytes by how much the log is too large
    */
-  public void yieldToLimit(long excessBytes) {
-    long kept = Math.max(policy.keptAfter(archived()), stored.base().index());
-    if (kept < stored.lastIndex() && stored.isAmongOldest(kept + 1, excessBytes)) {
+  public void dropRetentionIfNeeded(long excessBytes) {
+    long kept = Math.max(policy.retainedAfter(archivedIndex()), groupLog.base().index());
+    if (kept < groupLog.lastIndex() && groupLog.blocksReclaim(kept + 1, excessBytes)) {
       log.warn(
           "{} {}: the log is at its limit, so entries after {} are compacted though no backup has them",
           context.options.name(),
           replica.name,
           kept);
-      policy.giveUp(stored.lastIndex());
+      policy.dropRetention(groupLog.lastIndex());
     }
   }
 
   private void start(boolean force, boolean isOverLimit) {
     if (replica.failure() == null && policy.mayFlush(context.nowNanos)) {
       wasOverLimit = isOverLimit;
-      policy.begin(force);
+      policy.beginFlush(force);
       context.applier.submit(new ApplierWork.Flush(replica.group, force));
     }
   }

@@ -28,7 +28,7 @@ public final class ReplicaContext {
   public final NodeEvents events;
   final WallClocks wallClocks;
   public final ActiveReplicas active = new ActiveReplicas();
-  final ElectionPacer elections = new ElectionPacer();
+  final ElectionRateLimiter elections = new ElectionRateLimiter();
   public final LogRetention retention = new LogRetention();
   public final ReplyOutbox replies = new ReplyOutbox();
 
@@ -62,10 +62,10 @@ public final class ReplicaContext {
     this.nowNanos = clock.nanoTime();
   }
 
-  public void heard(int node, PeerReport report) {
+  public void recordReport(int node, PeerReport report) {
     reports.put(node, report);
     if (report.wallMillis() > 0) {
-      wallClocks.heard(node, report.wallMillis(), nowNanos);
+      wallClocks.record(node, report.wallMillis(), nowNanos);
     }
   }
 

@@ -30,8 +30,8 @@ import org.slf4j.LoggerFactory;
  * </pre>
  *
  * <p>The incarnation is the replica's random id. Each copy has a checkpoint in {@code state}, the
- * later entries in {@code log}, and its description in {@code COPY}. A copy moves to {@code kept}
- * only when it is complete and durable.
+ * later entries in {@code log}, and its description in {@code COPY}. A copy moves to {@code
+ * listKept} only when it is complete and durable.
  */
 public final class ReplicaCopies {
   private static final Logger log = LoggerFactory.getLogger(ReplicaCopies.class);
@@ -51,7 +51,7 @@ public final class ReplicaCopies {
    */
   private static final int MAX_LISTED = 256;
 
-  private static final Pattern FOLDER = Pattern.compile("(copies|kept)/g[0-9a-f-]{1,80}");
+  private static final Pattern DIRECTORY = Pattern.compile("(copies|kept)/g[0-9a-f-]{1,80}");
   private static final Pattern FILE = Pattern.compile("(state|log)/[\\w-][\\w.-]{0,199}");
 
   private final Disk disk;
@@ -61,20 +61,20 @@ public final class ReplicaCopies {
   }
 
   /** Creates the directory of a new copy in place of the group's earlier ones, and returns it. */
-  public String begin(int group, long number) throws IOException {
+  public String begin(int group, long copyId) throws IOException {
     for (String name : disk.list(TEMPORARY)) {
       if (name.startsWith("g" + group + "-")) {
         disk.deleteRecursively(TEMPORARY + "/" + name);
       }
     }
-    String folder = "%s/g%s-%x".formatted(TEMPORARY, group, number);
-    disk.createDirectories(stateOf(folder));
-    disk.createDirectories(folder + "/log");
-    return folder;
+    String directory = "%s/g%s-%x".formatted(TEMPORARY, group, copyId);
+    disk.createDirectories(stateDirectory(directory));
+    disk.createDirectories(directory + "/log");
+    return directory;
   }
 
-  public static String stateOf(String folder) {
-    return folder + "/state";
+  public static String stateDirectory(String directory) {
+    return directory + "/state";
   }
 
   /** Returns whether the name is valid for a file of a copy, which rules out path traversal. */
@@ -88,18 +88,19 @@ public final class ReplicaCopies {
   }
 
   /** Stores the next entries. */
-  public void append(String folder, List<Entry> entries) throws IOException {
+  public void append(String directory, List<Entry> entries) throws IOException {
     CopiedEntries.Builder page = CopiedEntries.newBuilder();
     entries.forEach(entry -> page.addEntries(MessageCodec.encode(entry)));
     byte[] body = page.build().toByteArray();
     ByteBuffer content = ByteBuffer.allocate(Integer.BYTES + body.length);
     content.putInt(DiskFiles.crc32c(ByteBuffer.wrap(body))).put(body);
-    String name = String.format(Locale.ROOT, "%s/%s%019d", folder, LOG, entries.getFirst().index());
+    String name =
+        String.format(Locale.ROOT, "%s/%s%019d", directory, LOG, entries.getFirst().index());
     DiskFiles.write(disk, name, content.flip());
   }
 
   /** Reads a file that {@link #append} has written. */
-  public static List<Entry> entriesOf(ByteString file) throws IOException {
+  public static List<Entry> parseEntries(ByteString file) throws IOException {
     ByteBuffer content = file.asReadOnlyByteBuffer();
     if (content.remaining() < Integer.BYTES
         || content.getInt() != DiskFiles.crc32c(content.duplicate())) {
@@ -116,53 +117,53 @@ public final class ReplicaCopies {
 
   /** Syncs the copy's files, and adds them to its description. */
   public ReplicaCopy finish(ReplicaCopy.Builder copy) throws IOException {
-    for (String part : List.of(STATE, LOG)) {
-      String directory = copy.getFolder() + "/" + part.replace("/", "");
-      for (String name : disk.list(directory)) {
-        try (DiskFile file = disk.open(directory + "/" + name, Disk.OpenMode.READ)) {
+    for (String prefix : List.of(STATE, LOG)) {
+      String subdirectory = copy.getFolder() + "/" + prefix.replace("/", "");
+      for (String name : disk.list(subdirectory)) {
+        try (DiskFile file = disk.open(subdirectory + "/" + name, Disk.OpenMode.READ)) {
           // The state machine may not have synced the file (hazard H39 in
           // docs/internals/hazards.md).
           file.sync();
-          copy.addFiles(CopyFile.newBuilder().setName(part + name).setSizeBytes(file.size()));
+          copy.addFiles(CopyFile.newBuilder().setName(prefix + name).setSizeBytes(file.size()));
         }
       }
-      disk.syncDirectory(directory);
+      disk.syncDirectory(subdirectory);
     }
     return copy.setVersion(VERSION).build();
   }
 
   /** Makes a finished copy permanent; durable on return. */
   public ReplicaCopy keep(ReplicaCopy copy, long lastTerm, long lastIndex) throws IOException {
-    String folder =
+    String directory =
         "%s/g%s-%s-%s-%x"
             .formatted(KEPT, copy.getGroup(), lastTerm, lastIndex, copy.getIncarnation());
-    ReplicaCopy kept = copy.toBuilder().setFolder(folder).build();
+    ReplicaCopy kept = copy.toBuilder().setFolder(directory).build();
     DiskFiles.write(disk, copy.getFolder() + DESCRIPTION, ByteBuffer.wrap(kept.toByteArray()));
     disk.syncDirectory(copy.getFolder());
     disk.createDirectories(KEPT);
     // An existing directory is from an attempt that ended before it deleted the replica, so the
     // data is not lost.
-    disk.deleteRecursively(folder);
-    disk.rename(copy.getFolder(), folder);
+    disk.deleteRecursively(directory);
+    disk.rename(copy.getFolder(), directory);
     disk.syncDirectory(KEPT);
     disk.syncDirectory(TEMPORARY);
     return kept;
   }
 
   /** Returns the kept copies that this release can read, those with the highest terms first. */
-  public List<ReplicaCopy> kept() throws IOException {
+  public List<ReplicaCopy> listKept() throws IOException {
     List<ReplicaCopy> copies = new ArrayList<>();
     for (String name : disk.list(KEPT)) {
-      String folder = KEPT + "/" + name;
-      if (FOLDER.matcher(folder).matches() && disk.exists(folder + DESCRIPTION)) {
+      String directory = KEPT + "/" + name;
+      if (DIRECTORY.matcher(directory).matches() && disk.exists(directory + DESCRIPTION)) {
         try {
           ReplicaCopy copy =
-              ReplicaCopy.parseFrom(read(folder + DESCRIPTION, 0, MAX_DESCRIPTION_BYTES));
+              ReplicaCopy.parseFrom(read(directory + DESCRIPTION, 0, MAX_DESCRIPTION_BYTES));
           if (copy.getVersion() == VERSION) {
-            copies.add(copy.toBuilder().setFolder(folder).build());
+            copies.add(copy.toBuilder().setFolder(directory).build());
           }
         } catch (InvalidProtocolBufferException e) {
-          log.warn("{} is damaged and not used: {}", folder, e.getMessage());
+          log.warn("{} is damaged and not used: {}", directory, e.getMessage());
         }
       }
     }
@@ -175,14 +176,14 @@ public final class ReplicaCopies {
    *
    * @throws IllegalArgumentException when there is no such file
    */
-  public ByteString read(String folder, String file, long offset) throws IOException {
-    if (!FOLDER.matcher(folder).matches()
+  public ByteString read(String directory, String file, long offset) throws IOException {
+    if (!DIRECTORY.matcher(directory).matches()
         || !isFileName(file)
         || offset < 0
-        || !disk.exists(folder + "/" + file)) {
+        || !disk.exists(directory + "/" + file)) {
       throw new IllegalArgumentException("the node has no such copy, or no longer");
     }
-    return read(folder + "/" + file, offset, READ_BYTES);
+    return read(directory + "/" + file, offset, READ_BYTES);
   }
 
   private ByteString read(String path, long offset, int maxBytes) throws IOException {
@@ -194,9 +195,9 @@ public final class ReplicaCopies {
   }
 
   /** Deletes a copy, unless it is a kept one. */
-  public void drop(String folder) throws IOException {
-    if (FOLDER.matcher(folder).matches() && folder.startsWith(TEMPORARY)) {
-      disk.deleteRecursively(folder);
+  public void drop(String directory) throws IOException {
+    if (DIRECTORY.matcher(directory).matches() && directory.startsWith(TEMPORARY)) {
+      disk.deleteRecursively(directory);
     }
   }
 

@@ -23,17 +23,17 @@ import java.util.concurrent.CompletableFuture;
  * not grow: a leader whose hold timed out still confirms if it has had nothing to propose.
  */
 public final class ReplicaCuts {
-  private static final long CONFIRM_NANOS = 3_000_000_000L;
-  private static final int MAX_CONFIRMING = 8;
+  private static final long CONFIRM_TIMEOUT_NANOS = 3_000_000_000L;
+  private static final int MAX_PENDING = 8;
 
-  private static final class Confirming {
+  private static final class PendingConfirmation {
     final CompletableFuture<Boolean> done = new CompletableFuture<>();
     final LogEnd end;
     final long readId;
     final long deadlineNanos;
-    boolean quorumAnswered;
+    boolean quorumAcked;
 
-    Confirming(LogEnd end, long readId, long deadlineNanos) {
+    PendingConfirmation(LogEnd end, long readId, long deadlineNanos) {
       this.end = end;
       this.readId = readId;
       this.deadlineNanos = deadlineNanos;
@@ -45,7 +45,7 @@ public final class ReplicaCuts {
   private final ClientRequests requests;
   private final ApplyQueue applyQueue;
   private final LeaderClock leaderClock;
-  private final List<Confirming> confirming = new ArrayList<>();
+  private final List<PendingConfirmation> pending = new ArrayList<>();
   private long heldUntilNanos;
 
   ReplicaCuts(
@@ -71,7 +71,7 @@ public final class ReplicaCuts {
    * which receives too few of their readings.
    */
   public long timeAheadMillis() {
-    return replica.leads() ? leaderClock.aheadMillis() : 0;
+    return replica.isLeader() ? leaderClock.aheadMillis() : 0;
   }
 
   /**
@@ -81,12 +81,12 @@ public final class ReplicaCuts {
    * @return the end of the log, or empty if this replica is not the leader
    */
   public Optional<LogEnd> hold(long limitNanos) {
-    if (!replica.leads()) {
+    if (!replica.isLeader()) {
       return Optional.empty();
     }
-    if (limitNanos > 0 && !requests.isHolding()) {
+    if (limitNanos > 0 && !requests.isDelaying()) {
       heldUntilNanos = context.nowNanos + limitNanos;
-      requests.hold();
+      requests.delayCommands();
     }
     return Optional.of(logEnd());
   }
@@ -102,9 +102,9 @@ public final class ReplicaCuts {
 
   /** Proposes the delayed commands. */
   public void release() {
-    if (requests.isHolding()) {
-      requests.release().forEach(replica::take);
-      replica.submitGathered();
+    if (requests.isDelaying()) {
+      requests.release().forEach(replica::addRequest);
+      replica.submitBatched();
     }
   }
 
@@ -113,7 +113,7 @@ public final class ReplicaCuts {
    * {@link #release}.
    */
   public CompletableFuture<Confirmation> confirm(LogEnd end) {
-    if (!leadsIn(end) || confirming.size() >= MAX_CONFIRMING) {
+    if (!isLeaderInTermOf(end) || pending.size() >= MAX_PENDING) {
       return refusal(end, Verdict.VERDICT_NOT_LEADER);
     }
     if (logEnd().getIndex() != end.getIndex()) {
@@ -124,11 +124,12 @@ public final class ReplicaCuts {
     Confirmation.Builder confirmed =
         verdict(end, Verdict.VERDICT_CONFIRMED).setGroupMillis(groupMillis());
     var hash = applyQueue.hashAt(end.getIndex());
-    Confirming round = new Confirming(end, requests.nextId(), context.nowNanos + CONFIRM_NANOS);
-    confirming.add(round);
+    PendingConfirmation round =
+        new PendingConfirmation(end, requests.nextId(), context.nowNanos + CONFIRM_TIMEOUT_NANOS);
+    pending.add(round);
     replica.step(new Input.Read(round.readId, false));
-    return round.done.thenCompose(led -> {
-      if (!led) {
+    return round.done.thenCompose(succeeded -> {
+      if (!succeeded) {
         return refusal(end, Verdict.VERDICT_NOT_LEADER);
       }
       return hash.thenApply(found -> {
@@ -138,8 +139,8 @@ public final class ReplicaCuts {
     });
   }
 
-  private boolean leadsIn(LogEnd end) {
-    return replica.leads() && replica.term() == end.getTerm();
+  private boolean isLeaderInTermOf(LogEnd end) {
+    return replica.isLeader() && replica.term() == end.getTerm();
   }
 
   public static CompletableFuture<Confirmation> refusal(LogEnd end, Verdict verdict) {
@@ -153,42 +154,42 @@ public final class ReplicaCuts {
   /**
    * Records that a quorum has acknowledged a ReadIndex round, which may belong to a confirmation.
    */
-  void readReady(long readId) {
-    for (Confirming round : confirming) {
-      round.quorumAnswered |= round.readId == readId;
+  void onReadReady(long readId) {
+    for (PendingConfirmation round : pending) {
+      round.quorumAcked |= round.readId == readId;
     }
   }
 
   /** Ends a hold whose limit has passed, or whose leader has stepped down. */
   void tick() {
-    if (requests.isHolding() && (context.nowNanos - heldUntilNanos >= 0 || !replica.leads())) {
+    if (requests.isDelaying() && (context.nowNanos - heldUntilNanos >= 0 || !replica.isLeader())) {
       release();
     }
   }
 
   /** Completes the confirmations that have succeeded or failed. */
   void advance() {
-    if (!confirming.isEmpty()) {
-      confirming.removeIf(this::decide);
+    if (!pending.isEmpty()) {
+      pending.removeIf(this::tryComplete);
     }
   }
 
-  private boolean decide(Confirming round) {
-    if (!leadsIn(round.end) || context.nowNanos - round.deadlineNanos >= 0) {
+  private boolean tryComplete(PendingConfirmation round) {
+    if (!isLeaderInTermOf(round.end) || context.nowNanos - round.deadlineNanos >= 0) {
       return round.done.complete(false);
     }
-    boolean proven = round.quorumAnswered && applyQueue.target() >= round.end.getIndex();
+    boolean proven = round.quorumAcked && applyQueue.targetIndex() >= round.end.getIndex();
     return proven && round.done.complete(true);
   }
 
   long nextDeadlineNanos() {
-    long next = requests.isHolding() ? heldUntilNanos : Long.MAX_VALUE;
-    return confirming.isEmpty() ? next : Math.min(next, confirming.getFirst().deadlineNanos);
+    long next = requests.isDelaying() ? heldUntilNanos : Long.MAX_VALUE;
+    return pending.isEmpty() ? next : Math.min(next, pending.getFirst().deadlineNanos);
   }
 
   /** Fails the pending confirmations because the replica stops. */
   void close() {
-    confirming.forEach(round -> round.done.complete(false));
-    confirming.clear();
+    pending.forEach(round -> round.done.complete(false));
+    pending.clear();
   }
 }

@@ -21,7 +21,7 @@ final class ReplicaEvents {
   private final String node;
   private final int group;
   private final String name;
-  private final LogThrottle roles = new LogThrottle();
+  private final LogThrottle roleThrottle = new LogThrottle();
 
   /**
    * The last known leader since the process started, which may be this node, or 0 if there was
@@ -36,13 +36,13 @@ final class ReplicaEvents {
     this.name = name;
   }
 
-  void role(Effect.RoleChanged changed, long nowNanos) {
+  void roleChanged(Effect.RoleChanged changed, long nowNanos) {
     Role role = changed.role();
     long term = changed.term();
     int leader = changed.leader();
     int lostLeader = lastLeader;
     lastLeader = leader == 0 ? lastLeader : leader;
-    if (!roles.isDue(changed, nowNanos)) {
+    if (!roleThrottle.shouldLog(changed, nowNanos)) {
       return;
     }
     log.info(
@@ -52,29 +52,38 @@ final class ReplicaEvents {
         role,
         term,
         leader,
-        roles.takeSuppressed());
-    String in = " in term " + term;
+        roleThrottle.takeSuppressed());
+    String inTerm = " in term " + term;
     switch (role) {
-      case LEADER -> add(EventKind.EVENT_KIND_LEADER, term, leader, node + " leads " + name + in);
+      case LEADER ->
+          add(EventKind.EVENT_KIND_LEADER, term, leader, node + " leads " + name + inTerm);
       case CANDIDATE ->
-          add(EventKind.EVENT_KIND_CAMPAIGN, term, 0, node + " asks for votes in " + name + in);
+          add(EventKind.EVENT_KIND_CAMPAIGN, term, 0, node + " asks for votes in " + name + inTerm);
       case PRE_CANDIDATE ->
           events.add(
               event(
                       EventKind.EVENT_KIND_CAMPAIGN,
                       term,
                       0,
-                      node + " hears no leader of " + name + " and asks who would vote for it" + in)
+                      node
+                          + " hears no leader of "
+                          + name
+                          + " and asks who would vote for it"
+                          + inTerm)
                   .setLostLeader(lostLeader));
       case FOLLOWER, LEARNER -> {
         if (leader == 0) {
-          add(EventKind.EVENT_KIND_NO_LEADER, term, 0, node + " knows no leader of " + name + in);
+          add(
+              EventKind.EVENT_KIND_NO_LEADER,
+              term,
+              0,
+              node + " knows no leader of " + name + inTerm);
         } else {
           add(
               EventKind.EVENT_KIND_FOLLOWER,
               term,
               leader,
-              node + " follows n" + leader + " in " + name + in);
+              node + " follows n" + leader + " in " + name + inTerm);
         }
       }
     }
@@ -83,22 +92,22 @@ final class ReplicaEvents {
   /**
    * Reports a sender whose incarnation (random replica id) differs from the one in the membership.
    */
-  void unknownPeer(Effect.UnknownPeerHeard heard, long term) {
-    String registered = Long.toHexString(heard.registered());
-    String sender = Long.toHexString(heard.incarnation());
+  void unknownPeer(Effect.UnknownPeerSeen seen, long term) {
+    String registered = Long.toHexString(seen.registered());
+    String sender = Long.toHexString(seen.incarnation());
     log.warn(
         "{} {} in term {}: node {} is registered as replica {}, ignoring replica {}",
         node,
         name,
         term,
-        heard.node(),
+        seen.node(),
         registered,
         sender);
     add(
         EventKind.EVENT_KIND_UNKNOWN_PEER,
         term,
         0,
-        "n" + heard.node() + " uses a different replica than the one that " + name + " knows");
+        "n" + seen.node() + " uses a different replica than the one that " + name + " knows");
   }
 
   void removed(Effect.RemovalLearned learned, long term) {
@@ -129,7 +138,7 @@ final class ReplicaEvents {
             .formatted(name, node, differs.node(), differs.index()));
   }
 
-  void members(Effect.MembershipChanged changed, long term, int leader) {
+  void membersChanged(Effect.MembershipChanged changed, long term, int leader) {
     log.info(
         "{} {} in term {}: membership at {}: {}",
         node,
@@ -149,11 +158,11 @@ final class ReplicaEvents {
    * configurations.
    */
   private static String describe(Membership membership) {
-    StringJoiner words = new StringJoiner(" ");
+    StringJoiner names = new StringJoiner(" ");
     for (int node : membership.all()) {
-      words.add("n" + node + (membership.isVoter(node) ? "" : " (learning)"));
+      names.add("n" + node + (membership.isVoter(node) ? "" : " (learning)"));
     }
-    return words.toString();
+    return names.toString();
   }
 
   void snapshotInstalled(long index, long term, int leader) {

@@ -14,7 +14,7 @@ public final class ReplicaMembers {
   private boolean membersChanged = true;
 
   /** The index of the newest membership if it is not yet applied, and otherwise 0. */
-  private long newIndex;
+  private long pendingIndex;
 
   ReplicaMembers(NodeAddresses addresses, RaftCore core) {
     this.addresses = addresses;
@@ -22,18 +22,18 @@ public final class ReplicaMembers {
   }
 
   /** Records that the membership at {@code index} has taken effect. */
-  void changed(long index) {
+  void onChanged(long index) {
     membersChanged = true;
-    newIndex = index;
+    pendingIndex = index;
   }
 
   /**
    * Records the applied index. Once a membership is applied, and thus committed, the members of
    * earlier ones no longer need connections.
    */
-  void applied(long index) {
-    if (newIndex != 0 && index >= newIndex) {
-      newIndex = 0;
+  void onApplied(long index) {
+    if (pendingIndex != 0 && index >= pendingIndex) {
+      pendingIndex = 0;
       membersChanged = true;
     }
   }
@@ -48,7 +48,7 @@ public final class ReplicaMembers {
   /** Returns a node's advertised address, or empty if unknown. */
   String addressOf(int node) {
     Member member = core.contacts().get(node);
-    return addresses.of(node, member == null ? "" : member.address());
+    return addresses.resolve(node, member == null ? "" : member.address());
   }
 
   /** Returns all nodes that this group needs connections to, this one included. */

@@ -28,7 +28,7 @@ final class ReplicaSender {
    * The last message to each follower, if that was a heartbeat announcing that the idle group
    * pauses its heartbeats.
    */
-  private final Map<Integer, Message.Heartbeat> pauses = new TreeMap<>();
+  private final Map<Integer, Message.Heartbeat> pauseAnnouncements = new TreeMap<>();
 
   /** The last heartbeat round that was also sent as pulses. */
   private long pulsedRound;
@@ -51,22 +51,23 @@ final class ReplicaSender {
 
   void send(Effect.Send send) {
     Message message = send.message();
-    if (message.isPulse() && peers.takesPulses(message.to())) {
+    if (message.isPulse() && peers.acceptsPulses(message.to())) {
       peers.addPulse(group, message, incarnation);
       return;
     }
-    if (!pauses.isEmpty()) {
-      pauses.remove(message.to());
+    if (!pauseAnnouncements.isEmpty()) {
+      pauseAnnouncements.remove(message.to());
     }
     if (message instanceof Message.Heartbeat heartbeat) {
       metrics.heartbeatsSent.incrementAndGet();
       pulseIfDue(heartbeat);
       if (heartbeat.quiesce()) {
-        pauses.put(heartbeat.to(), heartbeat);
+        pauseAnnouncements.put(heartbeat.to(), heartbeat);
       }
     }
-    boolean timed = message instanceof Message.Heartbeat || message instanceof Message.VoteReply;
-    peers.add(group, send, incarnation, timed ? leaderClock.millis() : 0);
+    boolean carriesTime =
+        message instanceof Message.Heartbeat || message instanceof Message.VoteReply;
+    peers.add(group, send, incarnation, carriesTime ? leaderClock.millis() : 0);
   }
 
   private void pulseIfDue(Message.Heartbeat heartbeat) {
@@ -76,7 +77,7 @@ final class ReplicaSender {
       nextPulseNanos = context.nowNanos + context.options.raft().electionTimeoutMinNanos() / 4;
       pulsedRound = heartbeat.round();
     }
-    if (heartbeat.round() == pulsedRound && peers.takesPulses(heartbeat.to())) {
+    if (heartbeat.round() == pulsedRound && peers.acceptsPulses(heartbeat.to())) {
       peers.addPulse(group, heartbeat.asPulse(), incarnation);
     }
   }
@@ -88,8 +89,8 @@ final class ReplicaSender {
    * not need the Raft core and promises nothing new.
    */
   void endPause() {
-    for (Message.Heartbeat last : List.copyOf(pauses.values())) {
-      Message again =
+    for (Message.Heartbeat last : List.copyOf(pauseAnnouncements.values())) {
+      Message resent =
           new Message.Heartbeat(
               last.from(),
               last.to(),
@@ -98,7 +99,7 @@ final class ReplicaSender {
               last.commitIndex(),
               last.toIncarnation(),
               false);
-      send(new Effect.Send(again, Effect.SendTiming.IMMEDIATE));
+      send(new Effect.Send(resent, Effect.SendTiming.IMMEDIATE));
     }
   }
 }

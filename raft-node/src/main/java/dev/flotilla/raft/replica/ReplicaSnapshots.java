@@ -22,7 +22,7 @@ final class ReplicaSnapshots {
   private final TreeSet<Integer> waiting = new TreeSet<>();
 
   /** The directory of the snapshot being created, or null if there is none. */
-  private @Nullable String pendingFolder;
+  private @Nullable String pendingDirectory;
 
   private long lastBytes;
 
@@ -33,11 +33,11 @@ final class ReplicaSnapshots {
   }
 
   /** Arranges for a peer to be sent a snapshot at {@code minIndex} or later. */
-  void needed(int peer, long term, long minIndex) {
-    if (pendingFolder != null) {
+  void request(int peer, long term, long minIndex) {
+    if (pendingDirectory != null) {
       waiting.add(peer);
     } else {
-      context.snapshots.find(group, peer, term, minIndex);
+      context.snapshots.requestSnapshot(group, peer, term, minIndex);
     }
   }
 
@@ -45,13 +45,13 @@ final class ReplicaSnapshots {
    * Requests a checkpoint from the state machine because no stored snapshot is new enough, unless
    * one is already being created.
    */
-  void checkpointWanted(int peer, String staging) {
+  void startCheckpoint(int peer, String staging) {
     waiting.add(peer);
-    if (pendingFolder != null) {
+    if (pendingDirectory != null) {
       context.snapshots.discard(staging);
       return;
     }
-    pendingFolder = staging;
+    pendingDirectory = staging;
     context.applier.submit(new ApplierWork.Checkpoint(group, staging));
   }
 
@@ -60,8 +60,8 @@ final class ReplicaSnapshots {
     context.snapshots.publish(group, staging, base, context.clock.wallMillis());
   }
 
-  void published(StoredSnapshot snapshot, long term) {
-    pendingFolder = null;
+  void onPublished(StoredSnapshot snapshot, long term) {
+    pendingDirectory = null;
     lastBytes = snapshot.bytes();
     for (int peer : waiting) {
       context.snapshots.send(group, peer, term, snapshot);
@@ -75,11 +75,11 @@ final class ReplicaSnapshots {
   }
 
   /** Discards the failed snapshot, and returns the peers that were waiting for it. */
-  List<Integer> failed() {
-    if (pendingFolder != null) {
-      context.snapshots.discard(pendingFolder);
+  List<Integer> onFailed() {
+    if (pendingDirectory != null) {
+      context.snapshots.discard(pendingDirectory);
     }
-    pendingFolder = null;
+    pendingDirectory = null;
     metrics.snapshotsFailed.incrementAndGet();
     List<Integer> peers = List.copyOf(waiting);
     waiting.clear();
@@ -87,7 +87,7 @@ final class ReplicaSnapshots {
   }
 
   /** Forgets the waiting peers, because only a leader sends snapshots. */
-  void leadershipLost() {
+  void onLeadershipLost() {
     waiting.clear();
   }
 }

@@ -35,9 +35,9 @@ public final class ReplicaTransfers {
   private final List<Consumer<TransferEnded>> waiting = new ArrayList<>();
 
   /** When a leader with a full disk looks for a successor next. */
-  private long nextNanos;
+  private long nextDiskCheckNanos;
 
-  private OptionalLong askedNanos = OptionalLong.empty();
+  private OptionalLong requestedNanos = OptionalLong.empty();
   private OptionalLong deposedNanos = OptionalLong.empty();
 
   ReplicaTransfers(ReplicaContext context, Replica replica) {
@@ -50,7 +50,7 @@ public final class ReplicaTransfers {
    */
   public void start(int target, Consumer<TransferEnded> waiter) {
     CoreStatus status = replica.status();
-    askedNanos = OptionalLong.of(context.nowNanos);
+    requestedNanos = OptionalLong.of(context.nowNanos);
     waiting.add(waiter);
     if (!status.transferring()) {
       replica.step(new Input.TransferLeadership(target != 0 ? target : warmSuccessor(status)));
@@ -61,8 +61,8 @@ public final class ReplicaTransfers {
    * Returns the time since a transfer was last requested, so that leader balancing does not undo it
    * immediately.
    */
-  public OptionalLong sinceAskedNanos() {
-    return since(askedNanos);
+  public OptionalLong sinceRequestedNanos() {
+    return since(requestedNanos);
   }
 
   /** Returns the time since this replica last lost its leadership without a transfer. */
@@ -74,8 +74,9 @@ public final class ReplicaTransfers {
     return nanos.isEmpty() ? nanos : OptionalLong.of(context.nowNanos - nanos.getAsLong());
   }
 
-  void leadershipLost() {
-    if (sinceAskedNanos().orElse(Long.MAX_VALUE) > context.options.raft().transferTimeoutNanos()) {
+  void onLeadershipLost() {
+    if (sinceRequestedNanos().orElse(Long.MAX_VALUE)
+        > context.options.raft().transferTimeoutNanos()) {
       deposedNanos = OptionalLong.of(context.nowNanos);
     }
   }
@@ -83,7 +84,7 @@ public final class ReplicaTransfers {
   /**
    * Calls every waiter once. A waiter that is added during the calls waits for the next transfer.
    */
-  void ended(TransferEnded ended) {
+  void onEnded(TransferEnded ended) {
     List<Consumer<TransferEnded>> all = List.copyOf(waiting);
     waiting.clear();
     all.forEach(waiter -> waiter.accept(ended));
@@ -94,14 +95,14 @@ public final class ReplicaTransfers {
    * none, the leader stays and still serves reads.
    */
   void startIfDiskFull() {
-    if (!replica.leads() || !context.disk.isFull(context.nowNanos)) {
-      nextNanos = context.nowNanos + DISK_FULL_PAUSE_NANOS;
+    if (!replica.isLeader() || !context.disk.isFull(context.nowNanos)) {
+      nextDiskCheckNanos = context.nowNanos + DISK_FULL_PAUSE_NANOS;
       return;
     }
-    if (context.nowNanos - nextNanos < 0) {
+    if (context.nowNanos - nextDiskCheckNanos < 0) {
       return;
     }
-    nextNanos = context.nowNanos + DISK_FULL_PAUSE_NANOS;
+    nextDiskCheckNanos = context.nowNanos + DISK_FULL_PAUSE_NANOS;
     CoreStatus status = replica.status();
     votersWithSpace(status)
         .filter(peer -> peer.matchIndex() == status.lastIndex())
@@ -123,11 +124,11 @@ public final class ReplicaTransfers {
   private int warmSuccessor(CoreStatus status) {
     List<Integer> byUptime =
         votersWithSpace(status)
-            .filter(peer -> keepsUp(peer, status.lastIndex(), context.options.raft()))
+            .filter(peer -> isCaughtUp(peer, status.lastIndex(), context.options.raft()))
             .map(PeerStatus::node)
             .sorted(
                 Comparator.comparingInt((Integer node) -> context.reportOf(node).uptimeMillis())
-                    .thenComparingLong(node -> -context.env.transport().distanceNanos(node)))
+                    .thenComparingLong(node -> -context.env.transport().wanRttNanos(node)))
             .toList();
     if (byUptime.isEmpty()) {
       return 0;
@@ -136,7 +137,7 @@ public final class ReplicaTransfers {
     return context.reportOf(byUptime.getLast()).isWarmerThan(shortest) ? byUptime.getLast() : 0;
   }
 
-  private static boolean keepsUp(PeerStatus peer, long lastIndex, RaftOptions options) {
+  private static boolean isCaughtUp(PeerStatus peer, long lastIndex, RaftOptions options) {
     long lag = lastIndex - peer.matchIndex();
     return lag == 0
         ? peer.sinceContactNanos() < 2 * options.keepAliveNanos()

@@ -41,11 +41,11 @@ import java.util.regex.Pattern;
  * IllegalArgumentException} for a request that is invalid or does not refer to the current seed.
  */
 public final class Seeds {
-  private static final String FOLDER = "seeds";
+  private static final String DIRECTORY = "seeds";
   private static final String INCOMING = ".incoming";
   private static final String SEALED = ".sealed";
-  private static final String FOUNDING = ".founding";
-  private static final String FOUNDED = ".founded";
+  private static final String BOOTSTRAPPING = ".founding";
+  private static final String BOOTSTRAPPED = ".founded";
   private static final String RECORD = "/SEED";
   private static final String FILES = "/files";
   private static final int MAX_RECORD_BYTES = 8 << 20;
@@ -81,10 +81,10 @@ public final class Seeds {
         "node " + node + " is not among the seed's voters, or they are invalid");
     Optional<String> error = CheckpointFiles.validationError(seed.getFilesList());
     require(error.isEmpty(), error.orElse(""));
-    require(!disk.exists(path(group, FOUNDING)), "the node is founding " + seed.getName());
+    require(!disk.exists(path(group, BOOTSTRAPPING)), "the node is founding " + seed.getName());
     incoming.remove(group);
     delete(disk, group, SEALED);
-    delete(disk, group, FOUNDED);
+    delete(disk, group, BOOTSTRAPPED);
     disk.deleteRecursively(path(group, INCOMING));
     long bytes = seed.getFilesList().stream().mapToLong(SnapshotFile::getSizeBytes).sum();
     long free = disk.usableBytes();
@@ -103,7 +103,7 @@ public final class Seeds {
   }
 
   public void write(SeedChunk chunk) throws IOException {
-    Seed seed = incoming(chunk.getSeed());
+    Seed seed = requireIncoming(chunk.getSeed());
     require(chunk.getFile() >= 0 && chunk.getFile() < seed.getFilesCount(), "no such file");
     SnapshotFile file = seed.getFiles(chunk.getFile());
     require(
@@ -119,21 +119,21 @@ public final class Seeds {
    * must be sent again.
    */
   public void seal(SeedId id) throws IOException {
-    Seed seed = incoming(id);
+    Seed seed = requireIncoming(id);
     int group = seed.getGroup();
     incoming.remove(group); // a failed sync is not retried (hazard H32)
-    String folder = path(group, INCOMING);
+    String directory = path(group, INCOMING);
     for (SnapshotFile file : seed.getFilesList()) {
       require(
-          CheckpointFiles.syncAndDescribe(disk, folder + FILES, file.getName()).equals(file),
+          CheckpointFiles.syncAndDescribe(disk, directory + FILES, file.getName()).equals(file),
           file.getName() + " of " + seed.getName() + " does not match its checksum");
     }
-    disk.syncDirectory(folder + FILES);
+    disk.syncDirectory(directory + FILES);
     byte[] body = seed.toByteArray();
     ByteBuffer record = ByteBuffer.allocate(Integer.BYTES + body.length);
     record.putInt(DiskFiles.crc32c(ByteBuffer.wrap(body))).put(body);
-    DiskFiles.write(disk, folder + RECORD, record.flip());
-    disk.syncDirectory(folder);
+    DiskFiles.write(disk, directory + RECORD, record.flip());
+    disk.syncDirectory(directory);
     rename(disk, group, INCOMING, SEALED);
   }
 
@@ -142,8 +142,8 @@ public final class Seeds {
    * is in progress.
    */
   public void discard(SeedId id) throws IOException {
-    for (String stage : new String[] {SEALED, FOUNDED}) {
-      if (read(disk, id.getGroup(), stage).filter(seed -> is(seed, id)).isPresent()) {
+    for (String stage : new String[] {SEALED, BOOTSTRAPPED}) {
+      if (read(disk, id.getGroup(), stage).filter(seed -> matches(seed, id)).isPresent()) {
         delete(disk, id.getGroup(), stage);
       }
     }
@@ -155,19 +155,19 @@ public final class Seeds {
     for (int group : groups(disk, "\\.[a-z]+")) {
       // Read the stages in the order of the renames, so that a concurrent rename hides no seed.
       Optional<Seed> sealed = read(disk, group, SEALED);
-      (sealed.isPresent() ? sealed : read(disk, group, FOUNDING)).ifPresent(list::addSealed);
-      read(disk, group, FOUNDED).ifPresent(list::addFounded);
+      (sealed.isPresent() ? sealed : read(disk, group, BOOTSTRAPPING)).ifPresent(list::addSealed);
+      read(disk, group, BOOTSTRAPPED).ifPresent(list::addFounded);
     }
     return list.build();
   }
 
-  public static boolean is(Seed seed, SeedId id) {
+  public static boolean matches(Seed seed, SeedId id) {
     return seed.getGroup() == id.getGroup() && seed.getIndex() == id.getIndex();
   }
 
-  private Seed incoming(SeedId id) {
+  private Seed requireIncoming(SeedId id) {
     Seed seed = incoming.get(id.getGroup());
-    if (seed == null || !is(seed, id)) {
+    if (seed == null || !matches(seed, id)) {
       throw new IllegalArgumentException(
           "the node is not receiving this state: it has restarted, or another command has started");
     }
@@ -187,41 +187,42 @@ public final class Seeds {
   // ---------------------------------------------------------------- bootstrapping
 
   /** Commits durably to replacing the group's replica with the sealed seed. */
-  public static void decide(Disk disk, int group) throws IOException {
-    if (disk.exists(path(group, FOUNDING))) {
-      disk.syncDirectory(FOLDER);
+  public static void commit(Disk disk, int group) throws IOException {
+    if (disk.exists(path(group, BOOTSTRAPPING))) {
+      disk.syncDirectory(DIRECTORY);
     } else if (disk.exists(path(group, SEALED))) {
-      rename(disk, group, SEALED, FOUNDING);
+      rename(disk, group, SEALED, BOOTSTRAPPING);
     } else {
       throw new IllegalArgumentException("the node has no state for group " + group);
     }
   }
 
   /** Returns the groups whose replicas must be created from their seeds. */
-  public static SortedSet<Integer> decided(Disk disk) throws IOException {
-    return groups(disk, Pattern.quote(FOUNDING));
+  public static SortedSet<Integer> committedGroups(Disk disk) throws IOException {
+    return groups(disk, Pattern.quote(BOOTSTRAPPING));
   }
 
   /**
    * Returns the position after which the log begins, if the group's replica must be created from
    * its seed.
    */
-  public static Optional<SnapshotMeta> decidedBase(Disk disk, int group) throws IOException {
-    if (!disk.exists(path(group, FOUNDING))) {
+  public static Optional<SnapshotMeta> committedBase(Disk disk, int group) throws IOException {
+    if (!disk.exists(path(group, BOOTSTRAPPING))) {
       return Optional.empty();
     }
     // After a crash between rename and fsync, the decision may not be durable yet.
-    disk.syncDirectory(FOLDER);
+    disk.syncDirectory(DIRECTORY);
     Seed seed =
-        read(disk, group, FOUNDING)
-            .orElseThrow(() -> new IOException(path(group, FOUNDING) + RECORD + " is damaged"));
+        read(disk, group, BOOTSTRAPPING)
+            .orElseThrow(
+                () -> new IOException(path(group, BOOTSTRAPPING) + RECORD + " is damaged"));
     Membership voters = Membership.ofVoters(new TreeSet<>(seed.getVotersList()));
-    return Optional.of(SnapshotMeta.first(seed.getIndex(), seed.getTerm(), voters));
+    return Optional.of(SnapshotMeta.ofNewLog(seed.getIndex(), seed.getTerm(), voters));
   }
 
   /** Returns the path of a committed seed's checkpoint. */
-  public static String checkpoint(int group) {
-    return path(group, FOUNDING) + FILES;
+  public static String checkpointPath(int group) {
+    return path(group, BOOTSTRAPPING) + FILES;
   }
 
   /**
@@ -229,36 +230,36 @@ public final class Seeds {
    * afterwards. Does nothing if the group has no committed seed.
    */
   public static void finish(Disk disk, int group) throws IOException {
-    if (disk.exists(path(group, FOUNDING))) {
-      rename(disk, group, FOUNDING, FOUNDED);
-      disk.deleteRecursively(path(group, FOUNDED) + FILES);
+    if (disk.exists(path(group, BOOTSTRAPPING))) {
+      rename(disk, group, BOOTSTRAPPING, BOOTSTRAPPED);
+      disk.deleteRecursively(path(group, BOOTSTRAPPED) + FILES);
     }
   }
 
   /** Deletes what a crash has left. Call it before any replica is opened. */
   public static void clean(Disk disk) throws IOException {
-    if (!disk.exists(FOLDER)) {
+    if (!disk.exists(DIRECTORY)) {
       return;
     }
     // A replica must not send messages while the end of its bootstrap could still be undone.
-    disk.syncDirectory(FOLDER);
+    disk.syncDirectory(DIRECTORY);
     for (int group : groups(disk, Pattern.quote(INCOMING))) {
       disk.deleteRecursively(path(group, INCOMING));
     }
-    for (int group : groups(disk, Pattern.quote(FOUNDED))) {
-      disk.deleteRecursively(path(group, FOUNDED) + FILES);
+    for (int group : groups(disk, Pattern.quote(BOOTSTRAPPED))) {
+      disk.deleteRecursively(path(group, BOOTSTRAPPED) + FILES);
     }
   }
 
   // ---------------------------------------------------------------- directories
 
   private static String path(int group, String stage) {
-    return FOLDER + "/g" + group + stage;
+    return DIRECTORY + "/g" + group + stage;
   }
 
   private static void rename(Disk disk, int group, String from, String to) throws IOException {
     disk.rename(path(group, from), path(group, to));
-    disk.syncDirectory(FOLDER);
+    disk.syncDirectory(DIRECTORY);
   }
 
   /**
@@ -293,7 +294,7 @@ public final class Seeds {
   private static SortedSet<Integer> groups(Disk disk, String stagePattern) throws IOException {
     Pattern names = Pattern.compile("g(\\d{1,9})" + stagePattern);
     SortedSet<Integer> groups = new TreeSet<>();
-    for (String name : disk.list(FOLDER)) {
+    for (String name : disk.list(DIRECTORY)) {
       Matcher matcher = names.matcher(name);
       if (matcher.matches()) {
         groups.add(Integer.parseInt(matcher.group(1)));

@@ -25,25 +25,25 @@ public final class Tombstones {
 
   /** Commits durably to the deletion by writing the marker. */
   public static void begin(Disk disk, int group) throws IOException {
-    disk.createDirectories(ReplicaFolder.GROUPS);
-    DiskFiles.createMarker(disk, ReplicaFolder.path(group) + DELETING);
+    disk.createDirectories(ReplicaDirectory.GROUPS);
+    DiskFiles.createMarker(disk, ReplicaDirectory.path(group) + DELETING);
     // An earlier attempt may have created the marker without making its name durable.
-    disk.syncDirectory(ReplicaFolder.GROUPS);
+    disk.syncDirectory(ReplicaDirectory.GROUPS);
   }
 
   /** Deletes the group's directory. The group's removal from the log must already be durable. */
   public static void finish(Disk disk, int group) throws IOException {
-    String folder = ReplicaFolder.path(group);
-    disk.deleteRecursively(folder);
-    disk.syncDirectory(ReplicaFolder.GROUPS);
-    disk.rename(folder + DELETING, folder + DELETED);
-    disk.syncDirectory(ReplicaFolder.GROUPS);
+    String directory = ReplicaDirectory.path(group);
+    disk.deleteRecursively(directory);
+    disk.syncDirectory(ReplicaDirectory.GROUPS);
+    disk.rename(directory + DELETING, directory + DELETED);
+    disk.syncDirectory(ReplicaDirectory.GROUPS);
   }
 
   /** Returns whether this node has ever deleted a replica of the group, or has begun to. */
   public static boolean exists(Disk disk, int group) throws IOException {
-    String folder = ReplicaFolder.path(group);
-    return disk.exists(folder + DELETED) || disk.exists(folder + DELETING);
+    String directory = ReplicaDirectory.path(group);
+    return disk.exists(directory + DELETED) || disk.exists(directory + DELETING);
   }
 
   /** Returns the groups whose deletion a crash has interrupted. */
@@ -52,7 +52,7 @@ public final class Tombstones {
   }
 
   /** Returns the groups that have a directory and are not being deleted. */
-  public static SortedSet<Integer> survivors(Disk disk) throws IOException {
+  public static SortedSet<Integer> liveGroups(Disk disk) throws IOException {
     SortedSet<Integer> groups = groups(disk, "");
     groups.removeAll(unfinished(disk));
     return groups;
@@ -61,7 +61,7 @@ public final class Tombstones {
   private static SortedSet<Integer> groups(Disk disk, String suffix) throws IOException {
     Pattern names = Pattern.compile("g(\\d{1,9})" + Pattern.quote(suffix));
     SortedSet<Integer> groups = new TreeSet<>();
-    for (String name : disk.list(ReplicaFolder.GROUPS)) {
+    for (String name : disk.list(ReplicaDirectory.GROUPS)) {
       Matcher matcher = names.matcher(name);
       if (matcher.matches()) {
         groups.add(Integer.parseInt(matcher.group(1)));

@@ -31,7 +31,7 @@ final class WakeSchedule {
 
   private static final long NANOS_PER_MILLI = 1_000_000L;
 
-  private Optional<Wake> wanted = Optional.empty();
+  private Optional<Wake> scheduled = Optional.empty();
 
   /** Index of the proposed command, or 0 if none is in flight. */
   private long proposedIndex;
@@ -46,9 +46,9 @@ final class WakeSchedule {
     if (proposedIndex != 0 && appliedIndex >= proposedIndex) {
       proposedIndex = 0;
       long yieldNanos = clientsWaited ? Math.min(nowNanos - proposedNanos, MAX_YIELD_NANOS) : 0;
-      notBeforeNanos = nowNanos + (same(wanted, wake) ? REPEAT_NANOS : yieldNanos);
+      notBeforeNanos = nowNanos + (same(scheduled, wake) ? REPEAT_NANOS : yieldNanos);
     }
-    wanted = wake;
+    scheduled = wake;
   }
 
   /** Called after a role change, because earlier proposals may be lost. */
@@ -58,34 +58,34 @@ final class WakeSchedule {
   }
 
   /** Returns the command to propose now, if one is due. */
-  Optional<byte[]> due(long nowNanos, long stampMillis) {
-    if (wanted.isEmpty() || proposedIndex != 0 || nowNanos < notBeforeNanos) {
+  Optional<byte[]> dueCommand(long nowNanos, long groupMillis) {
+    if (scheduled.isEmpty() || proposedIndex != 0 || nowNanos < notBeforeNanos) {
       return Optional.empty();
     }
-    Wake wake = wanted.get();
-    return wake.atMillis() <= stampMillis ? Optional.of(wake.command()) : Optional.empty();
+    Wake wake = scheduled.get();
+    return wake.atMillis() <= groupMillis ? Optional.of(wake.command()) : Optional.empty();
   }
 
-  void proposed(long index, long nowNanos) {
+  void onProposed(long index, long nowNanos) {
     proposedIndex = index;
     proposedNanos = nowNanos;
     clientsWaited = false;
   }
 
-  void noteClientRequest() {
+  void onClientRequest() {
     clientsWaited = true;
   }
 
   /** Delays the next attempt after the proposal was refused. */
-  void refused(long nowNanos) {
+  void onRefused(long nowNanos) {
     notBeforeNanos = nowNanos + REPEAT_NANOS;
   }
 
-  long nextDeadlineNanos(long nowNanos, long stampMillis) {
-    if (wanted.isEmpty() || proposedIndex != 0) {
+  long nextDeadlineNanos(long nowNanos, long groupMillis) {
+    if (scheduled.isEmpty() || proposedIndex != 0) {
       return Long.MAX_VALUE;
     }
-    long millis = Math.max(0, wanted.get().atMillis() - stampMillis);
+    long millis = Math.max(0, scheduled.get().atMillis() - groupMillis);
     long nanos = Math.min(RECHECK_NANOS, Math.min(millis, 60_000) * NANOS_PER_MILLI);
     return Math.max(notBeforeNanos, nowNanos + nanos);
   }

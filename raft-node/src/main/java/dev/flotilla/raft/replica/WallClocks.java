@@ -28,7 +28,7 @@ final class WallClocks {
   }
 
   /** Records a peer's wall clock, as read when its message was sent. */
-  void heard(int node, long wallMillis, long nowNanos) {
+  void record(int node, long wallMillis, long nowNanos) {
     readings.put(node, new Reading(wallMillis, nowNanos));
   }
 

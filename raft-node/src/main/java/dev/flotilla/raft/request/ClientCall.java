@@ -30,8 +30,8 @@ public final class ClientCall {
   private @Nullable ByteString body;
   private InflightLimit.@Nullable Share inflight;
   private boolean answered;
-  private boolean own;
-  private @Nullable Reply prepared;
+  private boolean internal;
+  private @Nullable Reply replyFields;
 
   public enum Kind {
     COMMAND,
@@ -85,14 +85,14 @@ public final class ClientCall {
 
   /**
    * Marks this call as an internal request of the control plane, which may be privileged; see
-   * {@link CommandFrame#encodeOwn}.
+   * {@link CommandFrame#encodeInternal}.
    */
-  public void markOwn() {
-    own = true;
+  public void markInternal() {
+    internal = true;
   }
 
-  public boolean isOwn() {
-    return own;
+  public boolean isInternal() {
+    return internal;
   }
 
   public int bytes() {
@@ -151,7 +151,7 @@ public final class ClientCall {
    * Counts this request against its group's in-flight limit until it is answered. Returns false if
    * the limit is reached.
    */
-  public boolean enter(InflightLimit.Share limit) {
+  public boolean tryAcquire(InflightLimit.Share limit) {
     if (!limit.tryAdd(bytes)) {
       return false;
     }
@@ -160,8 +160,8 @@ public final class ClientCall {
   }
 
   /** Sets fields to merge into the reply if the request succeeds. */
-  public void prepare(Reply fields) {
-    prepared = fields;
+  public void setReplyFields(Reply fields) {
+    replyFields = fields;
   }
 
   /**
@@ -169,16 +169,16 @@ public final class ClientCall {
    *
    * @param groupMillis the group's replicated wall-clock time
    */
-  public byte[] ask(StateMachine machine, long groupMillis) {
+  public byte[] runQuery(StateMachine machine, long groupMillis) {
     byte[] query = takeBody().toByteArray();
     if (kind == Kind.ROLL_CALL) {
-      if (prepared != null && prepared.getGroupMillis() < machine.clockMillis()) {
+      if (replyFields != null && replyFields.getGroupMillis() < machine.clockMillis()) {
         // Later entries were applied while this call waited.
-        prepared = prepared.toBuilder().setGroupMillis(machine.clockMillis()).build();
+        replyFields = replyFields.toBuilder().setGroupMillis(machine.clockMillis()).build();
       }
       return machine.rollCall(query);
     }
-    return own ? machine.queryOwn(query, groupMillis) : machine.query(query, groupMillis);
+    return internal ? machine.queryOwn(query, groupMillis) : machine.query(query, groupMillis);
   }
 
   public boolean isAnswered() {
@@ -194,8 +194,8 @@ public final class ClientCall {
     if (inflight != null) {
       inflight.remove(bytes);
     }
-    if (prepared != null && reply.getOutcome() == Outcome.OUTCOME_APPLIED) {
-      reply.mergeFrom(prepared);
+    if (replyFields != null && reply.getOutcome() == Outcome.OUTCOME_APPLIED) {
+      reply.mergeFrom(replyFields);
     }
     Reply built = reply.setId(id).build();
     if (kind == Kind.COMMAND || built.getResult().isEmpty()) {

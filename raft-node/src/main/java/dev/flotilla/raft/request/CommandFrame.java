@@ -20,18 +20,18 @@ public final class CommandFrame {
   /** Maximum framing overhead per command. */
   public static final int OVERHEAD_BYTES = 5;
 
-  private static final int OWN = 0;
+  private static final int INTERNAL = 0;
 
   private CommandFrame() {}
 
   /** Encodes one internal command. */
-  public static byte[] encodeOwn(byte[] command) {
-    return encode(OWN, List.of(UnsafeByteOperations.unsafeWrap(command)));
+  public static byte[] encodeInternal(byte[] command) {
+    return encode(INTERNAL, List.of(UnsafeByteOperations.unsafeWrap(command)));
   }
 
   /** Returns whether clients sent the commands of a valid frame. */
   public static boolean isFromClients(byte[] frame) {
-    return frame[0] != OWN;
+    return frame[0] != INTERNAL;
   }
 
   /** Encodes one or more client commands. */
@@ -39,15 +39,15 @@ public final class CommandFrame {
     return encode(commands.size(), commands);
   }
 
-  private static byte[] encode(int head, List<ByteString> commands) {
-    int size = CodedOutputStream.computeUInt32SizeNoTag(head);
+  private static byte[] encode(int header, List<ByteString> commands) {
+    int size = CodedOutputStream.computeUInt32SizeNoTag(header);
     for (int i = 0; i < commands.size(); i++) {
       size = Math.addExact(size, CodedOutputStream.computeBytesSizeNoTag(commands.get(i)));
     }
     byte[] frame = new byte[size];
     CodedOutputStream out = CodedOutputStream.newInstance(frame);
     try {
-      out.writeUInt32NoTag(head);
+      out.writeUInt32NoTag(header);
       for (int i = 0; i < commands.size(); i++) {
         out.writeBytesNoTag(commands.get(i));
       }
@@ -65,8 +65,8 @@ public final class CommandFrame {
   public static List<byte[]> decode(byte[] frame) {
     CodedInputStream in = CodedInputStream.newInstance(frame);
     try {
-      int head = in.readUInt32();
-      int count = head == OWN ? 1 : head;
+      int header = in.readUInt32();
+      int count = header == INTERNAL ? 1 : header;
       if (count < 0 || count > frame.length) {
         throw new IllegalArgumentException(
             "frame of " + frame.length + " bytes claims " + count + " commands");

@@ -14,13 +14,13 @@ import java.util.concurrent.atomic.AtomicLong;
  * docs/internals/hazards.md).
  */
 public final class InflightLimit {
-  private final long nodeBytes;
+  private final long capacityBytes;
   private final long minRequestBytes;
-  private final AtomicLong heldBytes = new AtomicLong();
+  private final AtomicLong usedBytes = new AtomicLong();
 
   /** Creates a limit from the maximum number and total size of a single group's requests. */
   public InflightLimit(int maxRequests, long maxBytes) {
-    this.nodeBytes = Math.multiplyExact(2, maxBytes);
+    this.capacityBytes = Math.multiplyExact(2, maxBytes);
     this.minRequestBytes = Math.max(1, maxBytes / maxRequests);
   }
 
@@ -37,9 +37,9 @@ public final class InflightLimit {
       long cost = Math.max(size, minRequestBytes);
       // An idle group always admits one request, so that other groups cannot starve it.
       boolean idle = requests.getAndIncrement() == 0;
-      long held = bytes.addAndGet(cost);
-      long free = nodeBytes - heldBytes.addAndGet(cost);
-      if (held <= free || idle) {
+      long groupBytes = bytes.addAndGet(cost);
+      long free = capacityBytes - usedBytes.addAndGet(cost);
+      if (groupBytes <= free || idle) {
         return true;
       }
       remove(size);
@@ -50,7 +50,7 @@ public final class InflightLimit {
       long cost = Math.max(size, minRequestBytes);
       requests.decrementAndGet();
       bytes.addAndGet(-cost);
-      heldBytes.addAndGet(-cost);
+      usedBytes.addAndGet(-cost);
     }
 
     public int requests() {

@@ -32,7 +32,7 @@ public final class PendingProposals {
   /** A lower bound on the deadlines of the pending commands. */
   private long nextDeadlineNanos = Long.MAX_VALUE;
 
-  public void ask(long proposalId, List<ClientCall> calls, long nowNanos) {
+  public void add(long proposalId, List<ClientCall> calls, long nowNanos) {
     submitted.put(proposalId, new Submitted(calls, nowNanos));
   }
 

@@ -23,7 +23,7 @@ public final class PendingReads {
   /** A lower bound on the deadlines of the waiting queries. */
   private long nextDeadlineNanos = Long.MAX_VALUE;
 
-  public void ask(long readId, List<ClientCall> calls, long groupMillis) {
+  public void add(long readId, List<ClientCall> calls, long groupMillis) {
     waiting.put(readId, new Batch(calls, groupMillis));
     for (ClientCall call : calls) {
       nextDeadlineNanos = Math.min(nextDeadlineNanos, call.deadlineNanos());

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * at the end of an event-loop iteration.
  */
 public final class ReplyOutbox {
-  private final Set<ClientChannel> touched = new LinkedHashSet<>();
+  private final Set<ClientChannel> unflushed = new LinkedHashSet<>();
 
   /**
    * The channel of the previous reply, cached because consecutive replies often go to the same
@@ -28,7 +28,7 @@ public final class ReplyOutbox {
     }
     if (call.channel() != last) {
       last = call.channel();
-      touched.add(last);
+      unflushed.add(last);
     }
     return true;
   }
@@ -48,26 +48,26 @@ public final class ReplyOutbox {
   }
 
   public boolean isEmpty() {
-    return touched.isEmpty();
+    return unflushed.isEmpty();
   }
 
   /** Hands the unflushed channels over to another outbox. */
   public void moveTo(ReplyOutbox other) {
-    if (!touched.isEmpty()) {
-      other.touched.addAll(touched);
-      touched.clear();
+    if (!unflushed.isEmpty()) {
+      other.unflushed.addAll(unflushed);
+      unflushed.clear();
       last = null;
     }
   }
 
   public void flush() {
-    if (touched.isEmpty()) {
+    if (unflushed.isEmpty()) {
       return;
     }
-    for (ClientChannel channel : touched) {
+    for (ClientChannel channel : unflushed) {
       channel.flush();
     }
-    touched.clear();
+    unflushed.clear();
     last = null;
   }
 

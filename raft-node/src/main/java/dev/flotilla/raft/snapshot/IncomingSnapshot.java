@@ -32,9 +32,9 @@ final class IncomingSnapshot implements AutoCloseable {
   /** Files with bytes from an earlier attempt. */
   private final BitSet resumed = new BitSet();
 
-  private int writing = -1;
+  private int writeFileIndex = -1;
   private @Nullable DiskFile writeFile;
-  private int checking = -1;
+  private int checkFileIndex = -1;
   private @Nullable ChecksumReader checker;
 
   IncomingSnapshot(Disk disk, String directory, SnapshotManifest manifest) throws IOException {
@@ -72,7 +72,7 @@ final class IncomingSnapshot implements AutoCloseable {
     return directory;
   }
 
-  long heldBytes() {
+  long receivedBytes() {
     return Arrays.stream(sizes).sum();
   }
 
@@ -92,10 +92,10 @@ final class IncomingSnapshot implements AutoCloseable {
   /** Appends at {@link #next()}; the data must fit into the file. */
   void append(ByteString data) throws IOException {
     Position at = next();
-    if (writing != at.file() || writeFile == null) {
+    if (writeFileIndex != at.file() || writeFile == null) {
       closeWriter();
       writeFile = disk.open(path(at.file()), Disk.OpenMode.READ_WRITE);
-      writing = at.file();
+      writeFileIndex = at.file();
     }
     writeFile.write(at.offset(), data.asReadOnlyByteBuffer());
     sizes[at.file()] += data.size();
@@ -131,12 +131,12 @@ final class IncomingSnapshot implements AutoCloseable {
         if (file < 0) {
           return;
         }
-        if (file == writing) {
+        if (file == writeFileIndex) {
           closeWriter();
         }
         checker =
             new ChecksumReader(disk.open(path(file), Disk.OpenMode.READ_WRITE), resumed.get(file));
-        checking = file;
+        checkFileIndex = file;
       }
       left -= 1 + checker.advance(left);
       if (checker.isFinished()) {
@@ -145,12 +145,13 @@ final class IncomingSnapshot implements AutoCloseable {
     }
   }
 
-  private void finishCheck(ChecksumReader read) throws IOException {
-    int file = checking;
+  private void finishCheck(ChecksumReader reader) throws IOException {
+    int file = checkFileIndex;
     SnapshotFile expected = manifest.getFiles(file);
-    boolean same = read.size() == expected.getSizeBytes() && read.crc32c() == expected.getCrc32C();
+    boolean same =
+        reader.size() == expected.getSizeBytes() && reader.crc32c() == expected.getCrc32C();
     if (same) {
-      read.file.sync();
+      reader.file.sync();
       verified.set(file);
     } else {
       if (++attempts[file] >= MAX_ATTEMPTS || expected.getSizeBytes() == 0) {
@@ -158,7 +159,7 @@ final class IncomingSnapshot implements AutoCloseable {
         throw new SnapshotDamagedException(
             "file " + expected.getName() + " does not match its checksum");
       }
-      read.file.truncate(0);
+      reader.file.truncate(0);
       sizes[file] = 0;
     }
     closeChecker();
@@ -172,7 +173,7 @@ final class IncomingSnapshot implements AutoCloseable {
   private void closeWriter() throws IOException {
     DiskFile open = writeFile;
     writeFile = null;
-    writing = -1;
+    writeFileIndex = -1;
     if (open != null) {
       open.close();
     }

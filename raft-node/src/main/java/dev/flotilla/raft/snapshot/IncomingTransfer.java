@@ -32,11 +32,11 @@ final class IncomingTransfer implements AutoCloseable {
 
   private int from;
   private long term;
-  private long transfer;
+  private long transferId;
   private long sequence;
   private boolean reportDue = true;
   private Position lastReported = Position.START;
-  private long lastHeardNanos;
+  private long lastReceivedNanos;
   private long lastReportNanos;
   private boolean done;
 
@@ -49,7 +49,7 @@ final class IncomingTransfer implements AutoCloseable {
     this.context = context;
     this.store = store;
     this.manifest = manifest;
-    this.lastHeardNanos = nowNanos;
+    this.lastReceivedNanos = nowNanos;
     this.lastReportNanos = nowNanos;
   }
 
@@ -75,13 +75,13 @@ final class IncomingTransfer implements AutoCloseable {
   }
 
   /** Handles an offer of this snapshot. A repeated offer continues the transfer. */
-  void offered(int offeredBy, long senderTerm, long number, long nowNanos) {
+  void onOffer(int offeredBy, long senderTerm, long offerId, long nowNanos) {
     from = offeredBy;
     term = senderTerm;
-    transfer = number;
+    transferId = offerId;
     sequence = 0;
     reportDue = true;
-    lastHeardNanos = nowNanos;
+    lastReceivedNanos = nowNanos;
   }
 
   /**
@@ -106,7 +106,7 @@ final class IncomingTransfer implements AutoCloseable {
   private void receive() throws IOException {
     IncomingSnapshot opened = store.openIncoming(manifest);
     files = opened;
-    long missing = ManifestFile.totalBytes(manifest) - opened.heldBytes();
+    long missing = ManifestFile.totalBytes(manifest) - opened.receivedBytes();
     long usable = context.disk().usableBytes();
     if (missing > usable) {
       throw new DiskFullException("%d bytes are missing, %d fit".formatted(missing, usable));
@@ -115,18 +115,19 @@ final class IncomingTransfer implements AutoCloseable {
 
   void onChunk(int sender, SnapshotChunk chunk, long nowNanos) {
     IncomingSnapshot open = files;
-    if (done || open == null || sender != from || chunk.getTransfer() != transfer) {
+    if (done || open == null || sender != from || chunk.getTransfer() != transferId) {
       return;
     }
-    lastHeardNanos = nowNanos;
+    lastReceivedNanos = nowNanos;
     reportDue = true;
     Position at = new Position(chunk.getFile(), chunk.getOffset());
     ByteString data = chunk.getData();
     if (!at.equals(open.next()) || at.equals(Position.end(manifest)) || data.isEmpty()) {
       return; // duplicate or out of order; the next report says where to resume
     }
-    long room = manifest.getFiles(at.file()).getSizeBytes() - at.offset();
-    if (data.size() > room || DiskFiles.crc32c(data.asReadOnlyByteBuffer()) != chunk.getCrc32C()) {
+    long remainingBytes = manifest.getFiles(at.file()).getSizeBytes() - at.offset();
+    if (data.size() > remainingBytes
+        || DiskFiles.crc32c(data.asReadOnlyByteBuffer()) != chunk.getCrc32C()) {
       return; // corrupted in transit
     }
     try {
@@ -139,7 +140,7 @@ final class IncomingTransfer implements AutoCloseable {
   /** Does the work that is due; returns the nanoseconds until the next call is due. */
   long step(long nowNanos) {
     try {
-      work();
+      verifyNext();
     } catch (IOException e) {
       abandon(e);
     }
@@ -147,7 +148,7 @@ final class IncomingTransfer implements AutoCloseable {
       return 0;
     }
     boolean busy = check != null || (files != null && files.hasUnverified());
-    if (!busy && nowNanos - lastHeardNanos >= 2 * context.options().stallNanos()) {
+    if (!busy && nowNanos - lastReceivedNanos >= 2 * context.options().stallNanos()) {
       log.info("group {}: snapshot from node {}: transfer stalled", store.group(), from);
       done = true;
       return 0;
@@ -163,10 +164,10 @@ final class IncomingTransfer implements AutoCloseable {
     }
     return reportDue
         ? OutgoingTransfer.STREAM_FULL_NANOS
-        : Math.max(0, lastHeardNanos + 2 * context.options().stallNanos() - nowNanos);
+        : Math.max(0, lastReceivedNanos + 2 * context.options().stallNanos() - nowNanos);
   }
 
-  private void work() throws IOException {
+  private void verifyNext() throws IOException {
     SnapshotCheck checking = check;
     if (checking != null) {
       switch (checking.advance(SnapshotExchange.BUDGET_BYTES)) {
@@ -186,7 +187,7 @@ final class IncomingTransfer implements AutoCloseable {
       open.verify(SnapshotExchange.BUDGET_BYTES);
       if (open.isComplete()) {
         open.close();
-        complete(store.adopt(open.directory(), manifest));
+        complete(store.moveIntoPlace(open.directory(), manifest));
       } else if (!open.hasUnverified() && open.next().equals(Position.end(manifest))) {
         throw new IllegalStateException("group " + store.group() + ": nothing left to do");
       } else if (!reportDue && !open.hasUnverified()) {
@@ -231,7 +232,7 @@ final class IncomingTransfer implements AutoCloseable {
 
   private boolean send(SnapshotProgress.Builder progress) {
     return context.report(
-        store.group(), from, term, progress.setTransfer(transfer).setSequence(++sequence));
+        store.group(), from, term, progress.setTransfer(transferId).setSequence(++sequence));
   }
 
   /**

@@ -49,7 +49,7 @@ final class OutgoingTransfer implements AutoCloseable {
    * The number of round trips that TCP may need to deliver a chunk on a connection that has been
    * idle.
    */
-  private static final int ROUND_TRIPS_PER_ANSWER = 8;
+  private static final int ROUND_TRIPS_PER_ACK = 8;
 
   private enum State {
     OFFERING,
@@ -62,9 +62,9 @@ final class OutgoingTransfer implements AutoCloseable {
   /**
    * A chunk in flight.
    *
-   * @param unanswered the number of chunks in flight when this one was sent, including itself
+   * @param chunksInFlight the number of chunks in flight when this one was sent, including itself
    */
-  private record SentChunk(Position start, long atNanos, int unanswered) {}
+  private record SentChunk(Position start, long atNanos, int chunksInFlight) {}
 
   private final TransferContext context;
   private final int group;
@@ -72,7 +72,7 @@ final class OutgoingTransfer implements AutoCloseable {
   private final long term;
   private final StoredSnapshot snapshot;
   private final SnapshotStore store;
-  private final SnapshotStore.Hold hold;
+  private final SnapshotStore.Pin pin;
   private final SnapshotManifest manifest;
 
   private State state = State.OFFERING;
@@ -80,7 +80,7 @@ final class OutgoingTransfer implements AutoCloseable {
   private long reachedIndex;
   private String failure = "";
 
-  private long transfer;
+  private long transferId;
   private long lastSequence;
   private Position acked = Position.START;
   private Position next = Position.START;
@@ -88,13 +88,13 @@ final class OutgoingTransfer implements AutoCloseable {
   /** The chunks in flight, in sending order. */
   private final ArrayDeque<SentChunk> inFlight = new ArrayDeque<>();
 
-  private final DistantWindow distantWindow = new DistantWindow();
+  private final DistantWindow congestionWindow = new DistantWindow();
 
   private long retryAtNanos;
   private long retryNanos = FIRST_RETRY_NANOS;
   private long lastAdvanceNanos;
   private long lastSentNanos;
-  private long restUntilNanos;
+  private long throttledUntilNanos;
 
   private int openIndex = -1;
   private @Nullable DiskFile openFile;
@@ -113,13 +113,13 @@ final class OutgoingTransfer implements AutoCloseable {
     this.term = term;
     this.snapshot = snapshot;
     this.store = store;
-    this.hold = store.hold(snapshot);
+    this.pin = store.pin(snapshot);
     this.manifest = snapshot.manifest();
     this.reachedIndex = snapshot.base().index();
     this.retryAtNanos = nowNanos;
     this.lastAdvanceNanos = nowNanos;
     this.lastSentNanos = nowNanos;
-    this.restUntilNanos = nowNanos;
+    this.throttledUntilNanos = nowNanos;
   }
 
   boolean isDone() {
@@ -151,7 +151,7 @@ final class OutgoingTransfer implements AutoCloseable {
 
   void onProgress(SnapshotProgress progress, long nowNanos) {
     boolean listening = state == State.OFFERING || state == State.STREAMING;
-    if (!listening || progress.getTransfer() != transfer) {
+    if (!listening || progress.getTransfer() != transferId) {
       return;
     }
     switch (progress.getStatus()) {
@@ -162,7 +162,7 @@ final class OutgoingTransfer implements AutoCloseable {
         state = State.DONE;
       }
       case SNAPSHOT_STATUS_DAMAGED -> {
-        check("the receiver found it damaged: " + progress.getReason());
+        startCheck("the receiver found it damaged: " + progress.getReason());
       }
       case SNAPSHOT_STATUS_REFUSED, SNAPSHOT_STATUS_UNSPECIFIED, UNRECOGNIZED ->
           fail("refused: " + progress.getReason());
@@ -175,28 +175,28 @@ final class OutgoingTransfer implements AutoCloseable {
       return;
     }
     lastSequence = progress.getSequence();
-    Position wanted = reported.skipComplete(manifest);
+    Position requested = reported.skipComplete(manifest);
     // At the end the receiver verifies checksums, which may take long: any report then counts as
     // progress.
-    boolean alive = wanted.equals(Position.end(manifest));
-    if (alive || !wanted.equals(acked)) {
+    boolean verifying = requested.equals(Position.end(manifest));
+    if (verifying || !requested.equals(acked)) {
       lastAdvanceNanos = nowNanos;
       retryNanos = FIRST_RETRY_NANOS;
     }
-    awaitAnswer(nowNanos);
-    boolean jump = wanted.compareTo(acked) < 0 || wanted.compareTo(next) > 0;
-    if (jump || state == State.OFFERING) {
+    resetRetryTimer(nowNanos);
+    boolean outsideWindow = requested.compareTo(acked) < 0 || requested.compareTo(next) > 0;
+    if (outsideWindow || state == State.OFFERING) {
       inFlight.clear();
-      next = wanted;
+      next = requested;
     }
-    while (!inFlight.isEmpty() && inFlight.getFirst().start().compareTo(wanted) < 0) {
+    while (!inFlight.isEmpty() && inFlight.getFirst().start().compareTo(requested) < 0) {
       SentChunk sent = inFlight.removeFirst();
-      if (distanceNanos() > 0) {
-        long bytes = (long) sent.unanswered() * context.options().chunkBytes();
-        distantWindow.answered(bytes, nowNanos - sent.atNanos(), distanceNanos());
+      if (wanRttNanos() > 0) {
+        long bytes = (long) sent.chunksInFlight() * context.options().chunkBytes();
+        congestionWindow.onAck(bytes, nowNanos - sent.atNanos(), wanRttNanos());
       }
     }
-    acked = wanted;
+    acked = requested;
     state = State.STREAMING;
   }
 
@@ -209,7 +209,7 @@ final class OutgoingTransfer implements AutoCloseable {
     try {
       return switch (state) {
         case OFFERING, STREAMING -> transfer(nowNanos);
-        case CHECKING -> checkOwn();
+        case CHECKING -> checkLocalCopy();
         case DONE -> Long.MAX_VALUE;
       };
     } catch (IOException e) {
@@ -218,7 +218,7 @@ final class OutgoingTransfer implements AutoCloseable {
       }
       // Either a file is missing or too short, or the disk failed: the check finds out.
       log.warn("group {}: snapshot {} cannot be read", group, snapshot.directory(), e);
-      check("cannot be read: " + e.getMessage());
+      startCheck("cannot be read: " + e.getMessage());
       return 0;
     }
   }
@@ -243,29 +243,29 @@ final class OutgoingTransfer implements AutoCloseable {
   }
 
   private void offer(long nowNanos) {
-    transfer = context.transferNumbers().getAsLong();
+    transferId = context.transferIds().getAsLong();
     lastSequence = 0;
     state = State.OFFERING;
     inFlight.clear();
     next = acked;
     SnapshotOffer.Builder offer =
-        SnapshotOffer.newBuilder().setTransfer(transfer).setManifest(manifest);
+        SnapshotOffer.newBuilder().setTransfer(transferId).setManifest(manifest);
     context.transport().sendBulk(peer, envelope().setOffer(offer).build());
     lastSentNanos = nowNanos;
-    awaitAnswer(nowNanos);
+    resetRetryTimer(nowNanos);
     // Several attempts must fit into the stall timeout.
-    long longest = Math.min(MAX_RETRY_NANOS, context.options().stallNanos() / 8);
-    retryNanos = Math.max(FIRST_RETRY_NANOS, Math.min(longest, retryNanos * 2));
+    long maxRetryNanos = Math.min(MAX_RETRY_NANOS, context.options().stallNanos() / 8);
+    retryNanos = Math.max(FIRST_RETRY_NANOS, Math.min(maxRetryNanos, retryNanos * 2));
   }
 
-  private long distanceNanos() {
-    return context.transport().distanceNanos(peer);
+  private long wanRttNanos() {
+    return context.transport().wanRttNanos(peer);
   }
 
-  private void awaitAnswer(long nowNanos) {
-    long forDistance =
-        Math.min(ROUND_TRIPS_PER_ANSWER * distanceNanos(), context.options().stallNanos() / 8);
-    retryAtNanos = nowNanos + retryNanos + forDistance;
+  private void resetRetryTimer(long nowNanos) {
+    long rttAllowance =
+        Math.min(ROUND_TRIPS_PER_ACK * wanRttNanos(), context.options().stallNanos() / 8);
+    retryAtNanos = nowNanos + retryNanos + rttAllowance;
   }
 
   /**
@@ -274,10 +274,11 @@ final class OutgoingTransfer implements AutoCloseable {
    */
   private long windowChunks() {
     SnapshotExchange.Options options = context.options();
-    return distanceNanos() == 0
+    return wanRttNanos() == 0
         ? options.windowChunks()
         : Math.min(
-            Math.ceilDiv(distantWindow.bytes(), options.chunkBytes()), 2L * options.windowChunks());
+            Math.ceilDiv(congestionWindow.bytes(), options.chunkBytes()),
+            2L * options.windowChunks());
   }
 
   private BulkMessage.Builder envelope() {
@@ -286,7 +287,7 @@ final class OutgoingTransfer implements AutoCloseable {
 
   private long sendChunks(long nowNanos) throws IOException {
     while (inFlight.size() < windowChunks() && !next.equals(Position.end(manifest))) {
-      long wait = Math.max(context.bucket().waitNanos(nowNanos), restUntilNanos - nowNanos);
+      long wait = Math.max(context.bucket().waitNanos(nowNanos), throttledUntilNanos - nowNanos);
       if (wait > 0) {
         if (inFlight.isEmpty()) {
           // The rate limit causes this pause, so it does not count as a stall.
@@ -295,7 +296,7 @@ final class OutgoingTransfer implements AutoCloseable {
         return wait;
       }
       if (inFlight.isEmpty()) {
-        awaitAnswer(nowNanos);
+        resetRetryTimer(nowNanos);
       }
       ByteString data = readChunk();
       if (!context.transport().sendBulk(peer, chunk(data))) {
@@ -303,8 +304,9 @@ final class OutgoingTransfer implements AutoCloseable {
       }
       lastSentNanos = nowNanos;
       context.bucket().take(data.size());
-      long longestNanos = data.size() * 1_000_000_000L / MIN_BYTES_PER_SECOND;
-      restUntilNanos = nowNanos + Math.min(context.budget().spend(0, data.size()), longestNanos);
+      long maxDelayNanos = data.size() * 1_000_000_000L / MIN_BYTES_PER_SECOND;
+      throttledUntilNanos =
+          nowNanos + Math.min(context.budget().spend(0, data.size()), maxDelayNanos);
       inFlight.addLast(new SentChunk(next, nowNanos, inFlight.size() + 1));
       next = new Position(next.file(), next.offset() + data.size()).skipComplete(manifest);
     }
@@ -315,7 +317,7 @@ final class OutgoingTransfer implements AutoCloseable {
     return envelope()
         .setChunk(
             SnapshotChunk.newBuilder()
-                .setTransfer(transfer)
+                .setTransfer(transferId)
                 .setFile(next.file())
                 .setOffset(next.offset())
                 .setData(data)
@@ -341,7 +343,7 @@ final class OutgoingTransfer implements AutoCloseable {
     return UnsafeByteOperations.unsafeWrap(buffer.array());
   }
 
-  private long checkOwn() throws IOException {
+  private long checkLocalCopy() throws IOException {
     return switch (Objects.requireNonNull(check).advance(SnapshotExchange.BUDGET_BYTES)) {
       case UNFINISHED -> 0;
       case INTACT -> {
@@ -357,7 +359,7 @@ final class OutgoingTransfer implements AutoCloseable {
     };
   }
 
-  private void check(String reason) {
+  private void startCheck(String reason) {
     failure = reason;
     check = new SnapshotCheck(context.disk(), snapshot);
     state = State.CHECKING;
@@ -379,7 +381,7 @@ final class OutgoingTransfer implements AutoCloseable {
 
   @Override
   public void close() {
-    hold.close();
+    pin.close();
     try {
       closeFile();
       if (check != null) {

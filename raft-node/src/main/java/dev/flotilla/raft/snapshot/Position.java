@@ -27,13 +27,14 @@ record Position(int file, long offset) implements Comparable<Position> {
 
   /** Returns the same position, moved past complete files to the first missing byte. */
   Position skipComplete(SnapshotManifest manifest) {
-    int at = file;
-    long within = offset;
-    while (at < manifest.getFilesCount() && within >= manifest.getFiles(at).getSizeBytes()) {
-      at++;
-      within = 0;
+    int fileIndex = file;
+    long fileOffset = offset;
+    while (fileIndex < manifest.getFilesCount()
+        && fileOffset >= manifest.getFiles(fileIndex).getSizeBytes()) {
+      fileIndex++;
+      fileOffset = 0;
     }
-    return new Position(at, within);
+    return new Position(fileIndex, fileOffset);
   }
 
   @Override

@@ -71,7 +71,7 @@ public final class SnapshotExchange {
      * Reports that a complete, verified and durable snapshot is in the group's store. The snapshot
      * may be newer than the offered one. The call is repeated when the sender missed the reply.
      */
-    void received(int group, int from, long term, SnapshotMeta base);
+    void onReceived(int group, int from, long term, SnapshotMeta base);
 
     /**
      * Reports the end of an outgoing transfer.
@@ -79,10 +79,10 @@ public final class SnapshotExchange {
      * @param index after success, the index of the peer's newest snapshot: the one sent or a newer
      *     one
      */
-    void sent(int group, int peer, boolean success, long index);
+    void onSent(int group, int peer, boolean success, long index);
   }
 
-  private record Arrived(int from, BulkMessage message) {}
+  private record InboundMessage(int from, BulkMessage message) {}
 
   private record Route(int group, int peer) implements Comparable<Route> {
     private static final Comparator<Route> ORDER =
@@ -105,7 +105,7 @@ public final class SnapshotExchange {
 
   // The input for the next pass, guarded by inbox. The other collections are bounded, because they
   // hold one entry per peer or group.
-  private final ArrayDeque<Arrived> inbox = new ArrayDeque<>();
+  private final ArrayDeque<InboundMessage> inbox = new ArrayDeque<>();
   private long inboxBytes;
   private final TreeMap<Route, OutgoingTransfer> requested = new TreeMap<>();
   private final TreeSet<Integer> disconnected = new TreeSet<>();
@@ -207,7 +207,7 @@ public final class SnapshotExchange {
         return;
       }
       inboxBytes += size;
-      inbox.add(new Arrived(from, message));
+      inbox.add(new InboundMessage(from, message));
     }
     wakeUp.run();
   }
@@ -239,8 +239,8 @@ public final class SnapshotExchange {
   public long pass() {
     long now = clock.nanoTime();
     takeRequests(now);
-    for (Arrived arrived = poll(); arrived != null; arrived = poll()) {
-      handle(arrived.from, arrived.message, now);
+    for (InboundMessage inbound = poll(); inbound != null; inbound = poll()) {
+      handle(inbound.from, inbound.message, now);
     }
     long wait = Long.MAX_VALUE;
     for (Map.Entry<Integer, IncomingTransfer> each : List.copyOf(incoming.entrySet())) {
@@ -279,13 +279,13 @@ public final class SnapshotExchange {
     }
   }
 
-  private @Nullable Arrived poll() {
+  private @Nullable InboundMessage poll() {
     synchronized (inbox) {
-      Arrived arrived = inbox.poll();
-      if (arrived != null) {
-        inboxBytes -= arrived.message.getSerializedSize();
+      InboundMessage inbound = inbox.poll();
+      if (inbound != null) {
+        inboxBytes -= inbound.message.getSerializedSize();
       }
-      return arrived;
+      return inbound;
     }
   }
 
@@ -343,7 +343,7 @@ public final class SnapshotExchange {
       current = null;
     }
     if (current != null) {
-      current.offered(from, message.getTerm(), offer.getTransfer(), now);
+      current.onOffer(from, message.getTerm(), offer.getTransfer(), now);
       return;
     }
     log.info(
@@ -355,7 +355,7 @@ public final class SnapshotExchange {
         message.getTerm());
     IncomingTransfer started = new IncomingTransfer(context, store, manifest, now);
     incoming.put(group, started);
-    started.offered(from, message.getTerm(), offer.getTransfer(), now);
+    started.onOffer(from, message.getTerm(), offer.getTransfer(), now);
     started.begin(isKnownIntact(store));
     finishIfDone(group, started);
   }
@@ -390,7 +390,7 @@ public final class SnapshotExchange {
     Optional<StoredSnapshot> stored = transfer.result();
     if (stored.isPresent()) {
       knownIntact.put(group, stored.get().directory());
-      listener.received(group, transfer.from(), transfer.term(), stored.get().base());
+      listener.onReceived(group, transfer.from(), transfer.term(), stored.get().base());
       transfer.reportComplete(stored.get());
     }
   }
@@ -413,6 +413,6 @@ public final class SnapshotExchange {
           route.peer,
           transfer.failure());
     }
-    listener.sent(route.group, route.peer, transfer.succeeded(), transfer.reachedIndex());
+    listener.onSent(route.group, route.peer, transfer.succeeded(), transfer.reachedIndex());
   }
 }

@@ -51,11 +51,11 @@ public final class SnapshotStore {
   }
 
   /** Protects a snapshot from being pruned until this pin is closed. Closing again does nothing. */
-  public final class Hold implements AutoCloseable {
+  public final class Pin implements AutoCloseable {
     private final String directory;
     private boolean open = true;
 
-    private Hold(String directory) {
+    private Pin(String directory) {
       this.directory = directory;
     }
 
@@ -64,7 +64,7 @@ public final class SnapshotStore {
       synchronized (SnapshotStore.this) {
         if (open) {
           open = false;
-          holds.computeIfPresent(directory, (d, count) -> count == 1 ? null : count - 1);
+          pinCounts.computeIfPresent(directory, (d, count) -> count == 1 ? null : count - 1);
         }
       }
     }
@@ -77,7 +77,7 @@ public final class SnapshotStore {
   /** The complete snapshots, sorted by index and then by term. */
   private final List<StoredSnapshot> snapshots = new ArrayList<>();
 
-  private final Map<String, Integer> holds = new HashMap<>();
+  private final Map<String, Integer> pinCounts = new HashMap<>();
   private long stagingCount;
 
   /**
@@ -128,7 +128,7 @@ public final class SnapshotStore {
         }
       }
     }
-    return stored(manifest);
+    return toStoredSnapshot(manifest);
   }
 
   /**
@@ -167,7 +167,7 @@ public final class SnapshotStore {
     return manifest.getIndex() + "-" + manifest.getTerm();
   }
 
-  private StoredSnapshot stored(SnapshotManifest manifest) {
+  private StoredSnapshot toStoredSnapshot(SnapshotManifest manifest) {
     SnapshotMeta base =
         new SnapshotMeta(
             manifest.getIndex(),
@@ -198,13 +198,13 @@ public final class SnapshotStore {
    *
    * @throws IOException when the disk fails; the caller must delete the staging directory
    */
-  public StoredSnapshot publish(String stagingDirectory, SnapshotMeta base, long stampMillis)
+  public StoredSnapshot publish(String stagingDirectory, SnapshotMeta base, long timestampMillis)
       throws IOException {
-    return publish(new StagedCheckpoint(disk, stagingDirectory), base, stampMillis);
+    return publish(new StagedCheckpoint(disk, stagingDirectory), base, timestampMillis);
   }
 
   /** Publishes a checkpoint whose files the caller may have checksummed already. */
-  public StoredSnapshot publish(StagedCheckpoint staged, SnapshotMeta base, long stampMillis)
+  public StoredSnapshot publish(StagedCheckpoint staged, SnapshotMeta base, long timestampMillis)
       throws IOException {
     String stagingDirectory = staged.directory();
     SnapshotManifest.Builder manifest =
@@ -214,7 +214,7 @@ public final class SnapshotStore {
             .setTerm(base.term())
             .setChain(base.chain())
             .setMembership(ByteString.copyFrom(MembershipCodec.encode(base.membership())))
-            .setStampMillis(stampMillis)
+            .setStampMillis(timestampMillis)
             .setFormatVersion(ManifestFile.FORMAT_VERSION);
     SnapshotManifest complete = manifest.addAllFiles(staged.finish()).build();
     Optional<String> error = ManifestFile.validationError(complete, group);
@@ -222,12 +222,13 @@ public final class SnapshotStore {
       throw new SnapshotDamagedException("cannot publish " + stagingDirectory + ": " + error.get());
     }
     ManifestFile.write(disk, stagingDirectory, complete);
-    return adopt(stagingDirectory, complete);
+    return moveIntoPlace(stagingDirectory, complete);
   }
 
   /** Renames a directory with synced files and manifest to its final name. */
-  StoredSnapshot adopt(String finishedDirectory, SnapshotManifest manifest) throws IOException {
-    StoredSnapshot snapshot = stored(manifest);
+  StoredSnapshot moveIntoPlace(String finishedDirectory, SnapshotManifest manifest)
+      throws IOException {
+    StoredSnapshot snapshot = toStoredSnapshot(manifest);
     Optional<StoredSnapshot> present = find(snapshot.directory());
     if (present.isPresent()) {
       disk.deleteRecursively(finishedDirectory);
@@ -235,7 +236,7 @@ public final class SnapshotStore {
     }
     disk.syncDirectory(finishedDirectory);
     // An existing directory of this name can only be damaged.
-    retire(snapshot.directory());
+    deleteAtomically(snapshot.directory());
     disk.rename(finishedDirectory, snapshot.directory());
     disk.syncDirectory(directory);
     synchronized (this) {
@@ -266,9 +267,9 @@ public final class SnapshotStore {
   }
 
   /** Protects a snapshot from being pruned while it is sent or installed. */
-  public synchronized Hold hold(StoredSnapshot snapshot) {
-    holds.merge(snapshot.directory(), 1, Integer::sum);
-    return new Hold(snapshot.directory());
+  public synchronized Pin pin(StoredSnapshot snapshot) {
+    pinCounts.merge(snapshot.directory(), 1, Integer::sum);
+    return new Pin(snapshot.directory());
   }
 
   /**
@@ -276,7 +277,7 @@ public final class SnapshotStore {
    * snapshots are never deleted.
    */
   public void prune(int keep) throws IOException {
-    retireUnheld(Math.max(1, keep), Long.MAX_VALUE);
+    deleteUnpinned(Math.max(1, keep), Long.MAX_VALUE);
     if (latest().isPresent()) {
       pruneDamaged();
     }
@@ -287,34 +288,36 @@ public final class SnapshotStore {
    * pinned snapshots are never deleted.
    */
   public void pruneBefore(long index) throws IOException {
-    retireUnheld(1, index);
+    deleteUnpinned(1, index);
   }
 
   /** Deletes all unpinned snapshots before {@code index}, even the newest. */
   public void pruneAllBefore(long index) throws IOException {
-    retireUnheld(0, index);
+    deleteUnpinned(0, index);
   }
 
   /**
    * Returns whether there is a snapshot before {@code index}, and none is being sent or installed.
    */
   public synchronized boolean hasUnusedBefore(long index) {
-    return holds.isEmpty() && !snapshots.isEmpty() && snapshots.getFirst().base().index() < index;
+    return pinCounts.isEmpty()
+        && !snapshots.isEmpty()
+        && snapshots.getFirst().base().index() < index;
   }
 
-  private void retireUnheld(int keep, long beforeIndex) throws IOException {
+  private void deleteUnpinned(int keep, long beforeIndex) throws IOException {
     List<StoredSnapshot> obsolete;
     synchronized (this) {
       obsolete =
           snapshots.stream()
               .limit(Math.max(0, snapshots.size() - keep))
-              .filter(
-                  old -> old.base().index() < beforeIndex && !holds.containsKey(old.directory()))
+              .filter(old ->
+                  old.base().index() < beforeIndex && !pinCounts.containsKey(old.directory()))
               .toList();
       snapshots.removeAll(obsolete);
     }
     for (StoredSnapshot snapshot : obsolete) {
-      retire(snapshot.directory());
+      deleteAtomically(snapshot.directory());
     }
   }
 
@@ -322,7 +325,7 @@ public final class SnapshotStore {
     for (String name : disk.list(directory)) {
       String path = directory + "/" + name;
       if (COMPLETE.matcher(name).matches() && find(path).isEmpty()) {
-        retire(path);
+        deleteAtomically(path);
       }
     }
   }
@@ -333,14 +336,14 @@ public final class SnapshotStore {
       snapshots.remove(snapshot);
     }
     log.warn("group {}: damaged snapshot {} deleted", group, snapshot.directory());
-    retire(snapshot.directory());
+    deleteAtomically(snapshot.directory());
   }
 
   /**
    * Deletes a snapshot, renaming it first so that a crash during the deletion leaves no partial
    * snapshot under a valid name.
    */
-  private void retire(String path) throws IOException {
+  private void deleteAtomically(String path) throws IOException {
     if (!disk.exists(path)) {
       return;
     }
@@ -366,7 +369,7 @@ public final class SnapshotStore {
     String name = INCOMING + nameOf(manifest);
     String path = directory + "/" + name;
     deleteIncomingExcept(name);
-    if (!holdsManifest(path, manifest)) {
+    if (!hasManifest(path, manifest)) {
       disk.deleteRecursively(path);
       disk.createDirectories(path);
     }
@@ -376,7 +379,7 @@ public final class SnapshotStore {
     return new IncomingSnapshot(disk, path, manifest);
   }
 
-  private boolean holdsManifest(String path, SnapshotManifest manifest) throws IOException {
+  private boolean hasManifest(String path, SnapshotManifest manifest) throws IOException {
     if (!disk.exists(path)) {
       return false;
     }

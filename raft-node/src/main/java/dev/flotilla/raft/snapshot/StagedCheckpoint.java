@@ -17,7 +17,7 @@ public final class StagedCheckpoint implements AutoCloseable {
   private final Disk disk;
   private final String directory;
   private final List<String> names;
-  private final List<SnapshotFile> described = new ArrayList<>();
+  private final List<SnapshotFile> checksummed = new ArrayList<>();
   private @Nullable ChecksumReader reader;
 
   public StagedCheckpoint(Disk disk, String directory) throws IOException {
@@ -30,7 +30,7 @@ public final class StagedCheckpoint implements AutoCloseable {
   public boolean advance() throws IOException {
     try {
       for (long left = SnapshotExchange.BUDGET_BYTES; left > 0 && !isDone(); ) {
-        left -= read(names.get(described.size()), left);
+        left -= read(names.get(checksummed.size()), left);
       }
       return isDone();
     } catch (IOException e) {
@@ -40,7 +40,7 @@ public final class StagedCheckpoint implements AutoCloseable {
   }
 
   private boolean isDone() {
-    return described.size() == names.size();
+    return checksummed.size() == names.size();
   }
 
   private long read(String name, long budgetBytes) throws IOException {
@@ -50,7 +50,7 @@ public final class StagedCheckpoint implements AutoCloseable {
     }
     long bytes = reader.advance(budgetBytes);
     if (reader.isFinished()) {
-      described.add(reader.describe(name));
+      checksummed.add(reader.describe(name));
       close();
     }
     return bytes;
@@ -65,7 +65,7 @@ public final class StagedCheckpoint implements AutoCloseable {
     while (!isDone()) {
       advance();
     }
-    return described;
+    return checksummed;
   }
 
   @Override

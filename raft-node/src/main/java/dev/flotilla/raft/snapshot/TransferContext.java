@@ -20,7 +20,7 @@ record TransferContext(
     TokenBucket bucket,
     NodeBudget budget,
     SnapshotExchange.Options options,
-    LongSupplier transferNumbers) {
+    LongSupplier transferIds) {
   BulkMessage.Builder envelope(int group, int to, long term) {
     return BulkMessage.newBuilder().setGroup(group).setFrom(self).setTo(to).setTerm(term);
   }

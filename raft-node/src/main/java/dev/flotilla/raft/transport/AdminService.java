@@ -69,12 +69,12 @@ final class AdminService extends AdminGrpc.AdminImplBase {
 
   @Override
   public void status(StatusRequest request, StreamObserver<NodeStatus> reply) {
-    balancers.asked(MethodAccess.caller(), request);
+    balancers.onStatusRequest(MethodAccess.caller(), request);
     // Balancers poll the status every few seconds, so no timer is needed.
     clientDeletions.flushIfDue();
     CompletableFuture<NodeStatus> status =
-        node.status(request.getStateHash()).thenApply(this::complete);
-    answer(
+        node.status(request.getStateHash()).thenApply(this::addProcessInfo);
+    respond(
         request.hasEventsAfter()
             ? status.thenApply(found ->
                 found.toBuilder().addAllEvents(node.events(request.getEventsAfter())).build())
@@ -82,7 +82,7 @@ final class AdminService extends AdminGrpc.AdminImplBase {
         reply);
   }
 
-  private NodeStatus complete(NodeStatus status) {
+  private NodeStatus addProcessInfo(NodeStatus status) {
     NodeStatus.Builder completed = status.toBuilder();
     health.report().ifPresent(completed::setHealth);
     return completed
@@ -116,7 +116,7 @@ final class AdminService extends AdminGrpc.AdminImplBase {
               .setCaller(MethodAccess.callerWithoutPort())
               .build());
     }
-    answer(CompletableFuture.completedFuture(RecordDeletionReply.getDefaultInstance()), reply);
+    respond(CompletableFuture.completedFuture(RecordDeletionReply.getDefaultInstance()), reply);
   }
 
   @Override
@@ -128,7 +128,7 @@ final class AdminService extends AdminGrpc.AdminImplBase {
       return;
     }
     String caller = MethodAccess.caller();
-    answer(
+    respond(
         // Raising the format blocks on the disk, so it must not run on the gRPC event loop.
         CompletableFuture.supplyAsync(() -> {
           try {
@@ -145,7 +145,7 @@ final class AdminService extends AdminGrpc.AdminImplBase {
   @Override
   public void transferLeadership(
       TransferLeadershipRequest request, StreamObserver<TransferLeadershipReply> reply) {
-    answer(AdminAudit.transfer(node, MethodAccess.caller(), request), reply);
+    respond(AdminAudit.transfer(node, MethodAccess.caller(), request), reply);
   }
 
   @Override
@@ -166,19 +166,19 @@ final class AdminService extends AdminGrpc.AdminImplBase {
   @Override
   public void bootstrap(BootstrapRequest request, StreamObserver<BootstrapReply> reply) {
     String caller = MethodAccess.caller();
-    answer(
+    respond(
         node.bootstrap()
-            .thenApply(restarts -> {
+            .thenApply(bootstrapped -> {
               node.audit(
                   caller,
                   "bootstrap its groups",
-                  restarts ? "bootstrapped" : "already bootstrapped");
-              return BootstrapReply.newBuilder().setRestarts(restarts).build();
+                  bootstrapped ? "bootstrapped" : "already bootstrapped");
+              return BootstrapReply.newBuilder().setRestarts(bootstrapped).build();
             }),
         reply);
   }
 
-  private static <T> void answer(CompletableFuture<T> future, StreamObserver<T> reply) {
+  private static <T> void respond(CompletableFuture<T> future, StreamObserver<T> reply) {
     // With a handler, a reply to a cancelled call is dropped instead of throwing.
     ((ServerCallStreamObserver<T>) reply).setOnCancelHandler(() -> future.cancel(false));
     future.whenComplete((value, failure) -> {

@@ -20,7 +20,7 @@ public interface CallRules {
    * @param privileged whether the client's certificate is that of a node, a balancer or an
    *     operator; always true without TLS
    */
-  default @Nullable String refusal(Request request, int level, boolean privileged) {
+  default @Nullable String rejectionReason(Request request, int level, boolean privileged) {
     return null;
   }
 
@@ -28,19 +28,19 @@ public interface CallRules {
    * Returns the reason why a request cannot be served yet and should be retried, or null if it can
    * be served.
    */
-  default @Nullable String postponement(Request request) {
+  default @Nullable String retryReason(Request request) {
     return null;
   }
 
   /**
    * Returns whether the control plane has planned any membership changes. An otherwise untrusted
-   * caller may then request the changes for which {@link #isOrdered} returns true.
+   * caller may then request the changes for which {@link #isPlanned} returns true.
    */
-  default boolean hasOrders() {
+  default boolean hasPlannedChanges() {
     return false;
   }
 
-  default boolean isOrdered(ChangeMembersRequest change) {
+  default boolean isPlanned(ChangeMembersRequest change) {
     return false;
   }
 }

@@ -14,39 +14,39 @@ final class ChangeMembersCheck {
   private ChangeMembersCheck() {}
 
   static Optional<String> validationError(ChangeMembersRequest request) {
-    if (!isId(request.getGroup())) {
+    if (!isValidId(request.getGroup())) {
       return Optional.of("a change names a group, from 1 to " + Member.MAX_NODE);
     }
     return switch (request.getChangeCase()) {
       case ADD -> validationError(request.getAdd());
-      case REMOVE -> node(request.getRemove().getNode());
+      case REMOVE -> nodeIdError(request.getRemove().getNode());
       case REPLACE -> {
         int leaving = request.getReplace().getNode();
         AddMember added = request.getReplace().getReplacement();
         yield leaving == added.getNode()
             ? Optional.of("a node cannot replace itself; remove it and add it again")
-            : node(leaving).or(() -> validationError(added));
+            : nodeIdError(leaving).or(() -> validationError(added));
       }
       case CHANGE_NOT_SET -> Optional.of("a change adds, removes or replaces a member");
     };
   }
 
   private static Optional<String> validationError(AddMember added) {
-    return node(added.getNode()).or(() -> address(added.getAddress()));
+    return nodeIdError(added.getNode()).or(() -> addressError(added.getAddress()));
   }
 
-  private static Optional<String> node(int node) {
-    return isId(node)
+  private static Optional<String> nodeIdError(int node) {
+    return isValidId(node)
         ? Optional.empty()
         : Optional.of("a change names a node, from 1 to " + Member.MAX_NODE);
   }
 
-  private static boolean isId(int id) {
+  private static boolean isValidId(int id) {
     return id >= 1 && id <= Member.MAX_NODE;
   }
 
   /** Checks the format only; the group's leader refuses an empty address. */
-  private static Optional<String> address(String address) {
+  private static Optional<String> addressError(String address) {
     if (address.isEmpty()) {
       return Optional.empty();
     }

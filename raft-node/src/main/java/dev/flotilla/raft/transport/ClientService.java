@@ -39,7 +39,7 @@ final class ClientService extends ClientGrpc.ClientImplBase {
   private final String clusterId;
   private final NodeHandler node;
   private final Network network;
-  private final Map<ClientStream, Requests> streams = new ConcurrentHashMap<>();
+  private final Map<ClientStream, RequestObserver> streams = new ConcurrentHashMap<>();
 
   private final CallRules rules;
   private final HealthSource health;
@@ -67,7 +67,7 @@ final class ClientService extends ClientGrpc.ClientImplBase {
    * Returns the equivalent service for the control plane, whose requests are internal and may be
    * privileged.
    */
-  BindableService control() {
+  BindableService controlService() {
     return new ControlGrpc.ControlImplBase() {
       @Override
       public StreamObserver<RequestBatch> exchange(StreamObserver<ReplyBatch> replies) {
@@ -85,15 +85,15 @@ final class ClientService extends ClientGrpc.ClientImplBase {
             out, network.currentLoop(), network.replies().open(() -> network.disconnect(call)));
     Runnable closed =
         () -> {
-          stream.closed();
+          stream.onClosed();
           streams.remove(stream);
         };
     out.setOnReadyThreshold(1);
     out.setOnReadyHandler(stream::flush);
     out.setOnCancelHandler(closed);
     out.setOnCloseHandler(closed);
-    Requests requests =
-        new Requests(
+    RequestObserver requests =
+        new RequestObserver(
             stream, submit, MethodAccess.mayConfigure(call, clusterId), MethodAccess.caller());
     streams.put(stream, requests);
     return requests;
@@ -114,11 +114,12 @@ final class ClientService extends ClientGrpc.ClientImplBase {
   }
 
   @Override
-  public void layout(LayoutRequest request, StreamObserver<ClusterLayout> answer) {
+  public void layout(LayoutRequest request, StreamObserver<ClusterLayout> response) {
     node.status(false)
         .whenComplete((status, failure) -> {
-          answer.onNext(status == null ? layout.get() : CurrentMembers.addTo(layout.get(), status));
-          answer.onCompleted();
+          response.onNext(
+              status == null ? layout.get() : CurrentMembers.addTo(layout.get(), status));
+          response.onCompleted();
         });
   }
 
@@ -128,7 +129,7 @@ final class ClientService extends ClientGrpc.ClientImplBase {
     }
   }
 
-  private final class Requests implements StreamObserver<RequestBatch> {
+  private final class RequestObserver implements StreamObserver<RequestBatch> {
     private final ClientStream stream;
     private final BiConsumer<ClientChannel, RequestBatch> submit;
     private final boolean privileged;
@@ -137,9 +138,9 @@ final class ClientService extends ClientGrpc.ClientImplBase {
     /** The feature level that the client has declared, or -1 until its first batch is accepted. */
     private volatile int level = -1;
 
-    private boolean isDirect;
+    private boolean bypassesBalancer;
 
-    Requests(
+    RequestObserver(
         ClientStream stream,
         BiConsumer<ClientChannel, RequestBatch> submit,
         boolean privileged,
@@ -162,8 +163,8 @@ final class ClientService extends ClientGrpc.ClientImplBase {
         stream.reply(Reply.getDefaultInstance());
         stream.flush();
       }
-      if (isDirect) {
-        health.heardDirectly(batch);
+      if (bypassesBalancer) {
+        health.onDirectRequests(batch);
       }
       RequestBatch accepted = refuseInvalid(batch);
       if (accepted.getRequestsCount() > 0) {
@@ -174,7 +175,7 @@ final class ClientService extends ClientGrpc.ClientImplBase {
     private boolean admit(RequestBatch first) {
       if (first.getClusterId().equals(clusterId)) {
         level = Math.max(0, first.getLevel());
-        isDirect = !first.getInternal();
+        bypassesBalancer = !first.getInternal();
         return true;
       }
       // The status code tells the client that no request on this stream was accepted.
@@ -194,24 +195,24 @@ final class ClientService extends ClientGrpc.ClientImplBase {
       if (allValid) {
         return batch;
       }
-      RequestBatch.Builder rest = RequestBatch.newBuilder();
+      RequestBatch.Builder valid = RequestBatch.newBuilder();
       for (Request request : batch.getRequestsList()) {
         Reply.Builder refusal = refusal(request);
         if (refusal == null) {
-          rest.addRequests(request);
+          valid.addRequests(request);
         } else {
           stream.reply(refusal.setId(request.getId()).build());
         }
       }
       stream.flush();
-      return rest.build();
+      return valid.build();
     }
 
     private Reply.@Nullable Builder refusal(Request request) {
       String reason = refusalReason(request);
       ErrorCode code =
           reason != null ? ErrorCode.ERROR_CODE_MALFORMED : ErrorCode.ERROR_CODE_OVERLOADED;
-      reason = reason != null ? reason : rules.postponement(request);
+      reason = reason != null ? reason : rules.retryReason(request);
       return reason == null ? null : ReplyOutbox.refusal(Outcome.OUTCOME_NOT_APPLIED, code, reason);
     }
 
@@ -219,7 +220,7 @@ final class ClientService extends ClientGrpc.ClientImplBase {
       if (request.getGroup() <= 0 || !(request.hasCommand() || request.hasQuery())) {
         return "a request names a group and holds a command or a query";
       }
-      return rules.refusal(request, level, privileged);
+      return rules.rejectionReason(request, level, privileged);
     }
 
     @Override

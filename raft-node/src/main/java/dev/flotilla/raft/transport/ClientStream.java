@@ -28,7 +28,7 @@ final class ClientStream implements ClientChannel {
   private final EventLoop loop;
   private final ReplyBudget.Account account;
   private final ConcurrentLinkedQueue<Reply> waiting = new ConcurrentLinkedQueue<>();
-  private final AtomicBoolean woken = new AtomicBoolean();
+  private final AtomicBoolean drainScheduled = new AtomicBoolean();
   private volatile boolean ended;
   private volatile boolean finishing;
 
@@ -53,7 +53,7 @@ final class ClientStream implements ClientChannel {
   @Override
   public void reply(Reply reply) {
     if (!ended) {
-      account.hold(cost(reply));
+      account.forceReserve(cost(reply));
       waiting.add(reply);
     }
   }
@@ -61,7 +61,7 @@ final class ClientStream implements ClientChannel {
   @Override
   public boolean offer(Reply reply) {
     if (!ended) {
-      if (!account.tryHold(cost(reply))) {
+      if (!account.tryReserve(cost(reply))) {
         return false;
       }
       waiting.add(reply);
@@ -71,14 +71,14 @@ final class ClientStream implements ClientChannel {
 
   @Override
   public void flush() {
-    if (!woken.get() && woken.compareAndSet(false, true)) {
+    if (!drainScheduled.get() && drainScheduled.compareAndSet(false, true)) {
       execute(this::drain);
     }
   }
 
   private void drain() {
     // Cleared first, so that a later reply wakes the loop again.
-    woken.set(false);
+    drainScheduled.set(false);
     while (!ended && out.isReady()) {
       if (sendingBytes > 0) {
         account.release(sendingBytes);
@@ -119,7 +119,7 @@ final class ClientStream implements ClientChannel {
   }
 
   /** Called when the call has closed and gRPC has freed its buffers. Drops unsent replies. */
-  void closed() {
+  void onClosed() {
     ended = true;
     account.close();
     execute(waiting::clear);

@@ -37,16 +37,16 @@ public final class CurrentMembers {
         Members.newBuilder()
             .setTerm(replica.getMembershipTerm())
             .setIndex(replica.getMembershipIndex());
-    boolean named = false;
+    boolean includesSelf = false;
     for (MemberStatus member : replica.getMembersList()) {
-      named |= member.getNode() == self;
+      includesSelf |= member.getNode() == self;
       members.addMembers(
           Member.newBuilder()
               .setNode(member.getNode())
               .setAddress(member.getAddress())
               .setVoter(member.getVoter()));
     }
-    if (!named && replica.getRole() == Role.ROLE_LEADER) {
+    if (!includesSelf && replica.getRole() == Role.ROLE_LEADER) {
       // A leader serves requests until its own removal is committed.
       members.addMembers(Member.newBuilder().setNode(self));
     }

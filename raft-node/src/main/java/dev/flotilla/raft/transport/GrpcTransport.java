@@ -76,7 +76,7 @@ public final class GrpcTransport implements Transport {
   private final Map<Integer, Peer> peers = new ConcurrentHashMap<>();
 
   // Guarded by this.
-  private final Map<Integer, NodeAddress> wanted = new TreeMap<>();
+  private final Map<Integer, NodeAddress> dialTargets = new TreeMap<>();
   private PeerLink.@Nullable Shared shared;
   private boolean closed;
 
@@ -134,7 +134,7 @@ public final class GrpcTransport implements Transport {
    * @param incarnations the ids of the removed nodes' data directories, by node id; a node may
    *     return with a new directory
    */
-  public void refuse(Map<Integer, Long> incarnations) {
+  public void refuseRemovedNodes(Map<Integer, Long> incarnations) {
     handshake.removed().putAll(incarnations);
   }
 
@@ -162,9 +162,9 @@ public final class GrpcTransport implements Transport {
     if (shared != null) {
       throw new IllegalStateException("node " + handshake.self() + "'s transport runs already");
     }
-    PeerLink.Shared made = new PeerLink.Shared(handshake, receiver, stats, this::streamEnded);
-    shared = made;
-    wanted.forEach((node, address) -> peer(node, made).dial(address));
+    PeerLink.Shared created = new PeerLink.Shared(handshake, receiver, stats, this::onStreamEnded);
+    shared = created;
+    dialTargets.forEach((node, address) -> peer(node, created).dial(address));
   }
 
   @Override
@@ -172,19 +172,20 @@ public final class GrpcTransport implements Transport {
     if (closed) {
       return;
     }
-    Map<Integer, NodeAddress> now = new TreeMap<>();
+    Map<Integer, NodeAddress> parsed = new TreeMap<>();
     addresses.forEach((node, text) -> {
       if (node != handshake.self()) {
-        parse(node, text).ifPresent(address -> now.put(node, address));
+        parse(node, text).ifPresent(address -> parsed.put(node, address));
       }
     });
-    List<Integer> gone = wanted.keySet().stream().filter(node -> !now.containsKey(node)).toList();
-    wanted.clear();
-    wanted.putAll(now);
+    List<Integer> removed =
+        dialTargets.keySet().stream().filter(node -> !parsed.containsKey(node)).toList();
+    dialTargets.clear();
+    dialTargets.putAll(parsed);
     PeerLink.Shared running = shared;
     if (running != null) {
-      now.forEach((node, address) -> peer(node, running).dial(address));
-      gone.forEach(this::disconnectLater);
+      parsed.forEach((node, address) -> peer(node, running).dial(address));
+      removed.forEach(this::disconnectLater);
     }
   }
 
@@ -214,14 +215,14 @@ public final class GrpcTransport implements Transport {
 
   private synchronized void disconnect(int node) {
     Peer peer = peers.get(node);
-    if (peer != null && !wanted.containsKey(node)) {
+    if (peer != null && !dialTargets.containsKey(node)) {
       log.info("node {}: no group is shared with node {} any more", handshake.self(), node);
       peer.stopDialing();
       forgetIfUnused(node, peer);
     }
   }
 
-  private synchronized void streamEnded(int node) {
+  private synchronized void onStreamEnded(int node) {
     Peer peer = peers.get(node);
     if (peer != null) {
       forgetIfUnused(node, peer);
@@ -229,7 +230,7 @@ public final class GrpcTransport implements Transport {
   }
 
   private void forgetIfUnused(int node, Peer peer) {
-    if (!wanted.containsKey(node) && peer.isUnused()) {
+    if (!dialTargets.containsKey(node) && peer.isUnused()) {
       peers.remove(node);
     }
   }
@@ -248,7 +249,7 @@ public final class GrpcTransport implements Transport {
         || node == handshake.self()) {
       return null;
     }
-    if (!peers.containsKey(node) && peers.size() >= wanted.size() + MAX_UNKNOWN_PEERS) {
+    if (!peers.containsKey(node) && peers.size() >= dialTargets.size() + MAX_UNKNOWN_PEERS) {
       return null;
     }
     return type.apply(peer(node, running)).newStream(loop, false);
@@ -259,7 +260,7 @@ public final class GrpcTransport implements Transport {
     Peer peer = peers.get(toNode);
     PeerLink<MessageBatch> link = peer == null ? null : peer.messages();
     if (link == null || !link.isUp()) {
-      stats.dropped(batch.getMessagesCount());
+      stats.recordDropped(batch.getMessagesCount());
     } else if (batch.getSerializedSize() <= Network.BATCH_BYTES) {
       link.send(batch);
     } else {
@@ -277,7 +278,7 @@ public final class GrpcTransport implements Transport {
     for (RaftMessage message : batch.getMessagesList()) {
       int size = message.getSerializedSize();
       if (size > MAX_MESSAGE_BYTES) {
-        stats.dropped(1);
+        stats.recordDropped(1);
         log.warn(
             "node {}: group {}: a message of {} bytes to node {} is too large to send, term {}",
             handshake.self(),
@@ -304,22 +305,22 @@ public final class GrpcTransport implements Transport {
   public void sendPulse(int toNode, MessageBatch batch) {
     Peer peer = peers.get(toNode);
     if (peer == null) {
-      stats.dropped(batch.getMessagesCount());
+      stats.recordDropped(batch.getMessagesCount());
     } else {
       peer.sendPulse(batch);
     }
   }
 
   @Override
-  public long distanceNanos(int node) {
+  public long wanRttNanos(int node) {
     Peer peer = peers.get(node);
-    return peer == null ? 0 : peer.distanceNanos();
+    return peer == null ? 0 : peer.wanRttNanos();
   }
 
   @Override
-  public boolean takesPulses(int node) {
+  public boolean acceptsPulses(int node) {
     Peer peer = peers.get(node);
-    return peer != null && peer.takesPulses();
+    return peer != null && peer.acceptsPulses();
   }
 
   @Override
@@ -327,7 +328,7 @@ public final class GrpcTransport implements Transport {
     Peer peer = peers.get(toNode);
     PeerLink<BulkMessage> link = peer == null ? null : peer.bulk();
     if (link == null || message.getSerializedSize() > MAX_MESSAGE_BYTES) {
-      stats.dropped(1);
+      stats.recordDropped(1);
       return false;
     }
     return link.send(message);

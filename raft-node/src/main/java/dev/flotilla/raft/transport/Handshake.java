@@ -39,7 +39,7 @@ record Handshake(
     this(self, incarnation, clusterId, level, new ConcurrentHashMap<>());
   }
 
-  Hello greeting(int peer) {
+  Hello newHello(int peer) {
     return Hello.newBuilder()
         .setClusterId(clusterId)
         .setNode(self)
@@ -52,7 +52,7 @@ record Handshake(
   }
 
   /** Sanitizes an untrusted cluster name for logs and error messages. */
-  private static String clusterNamed(String name) {
+  private static String describeCluster(String name) {
     return CLUSTER_NAME.matcher(name).matches() ? "cluster '" + name + "'" : "no cluster";
   }
 
@@ -65,7 +65,7 @@ record Handshake(
     if (!hello.getClusterId().equals(clusterId)) {
       return Optional.of(
           "node %d belongs to %s, node %d to cluster '%s'"
-              .formatted(hello.getNode(), clusterNamed(hello.getClusterId()), self, clusterId));
+              .formatted(hello.getNode(), describeCluster(hello.getClusterId()), self, clusterId));
     }
     if (hello.getProtocolVersion() > Levels.NEWEST || isOutdated(hello)) {
       return Optional.of(
@@ -92,11 +92,11 @@ record Handshake(
     return Math.max(hello.getProtocolVersion(), hello.getNewestVersion()) < level.level();
   }
 
-  boolean isOfOtherGeneration(Hello hello) {
+  boolean hasOtherGeneration(Hello hello) {
     return hello.getGeneration() != level.generation();
   }
 
-  String otherGeneration(Hello hello) {
+  String generationError(Hello hello) {
     return ("node %d is of generation %x, node %d of generation %x: the cluster was restored, and"
             + " one of them is from before that")
         .formatted(hello.getNode(), hello.getGeneration(), self, level.generation());
@@ -113,8 +113,8 @@ record Handshake(
         if (level.generation() == 0) {
           var _ = level.joinGeneration(hello.getGeneration());
         }
-        if (isOfOtherGeneration(hello)) {
-          return Optional.of(otherGeneration(hello));
+        if (hasOtherGeneration(hello)) {
+          return Optional.of(generationError(hello));
         }
         level.raiseLevel(hello.getProtocolVersion());
       } catch (IOException e) {

@@ -20,13 +20,13 @@ public interface HealthSource {
   /**
    * Handles a balancer's heartbeat.
    *
-   * @param caller an id that is the same for all heartbeats of one gRPC stream
+   * @param streamId an id that is the same for all heartbeats of one gRPC stream
    */
-  default void heard(long caller, BalancerReport report) {}
+  default void onBalancerHeartbeat(long streamId, BalancerReport report) {}
 
   /**
    * Observes requests from a client that connects to the node directly instead of through a
    * balancer.
    */
-  default void heardDirectly(RequestBatch batch) {}
+  default void onDirectRequests(RequestBatch batch) {}
 }

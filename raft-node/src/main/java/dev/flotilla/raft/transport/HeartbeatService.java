@@ -15,7 +15,7 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 final class HeartbeatService extends HeartbeatsGrpc.HeartbeatsImplBase {
   private final HealthSource health;
-  private final AtomicLong calls = new AtomicLong();
+  private final AtomicLong lastStreamId = new AtomicLong();
   private final Set<Call> open = ConcurrentHashMap.newKeySet();
 
   HeartbeatService(HealthSource health) {
@@ -38,7 +38,7 @@ final class HeartbeatService extends HeartbeatsGrpc.HeartbeatsImplBase {
   }
 
   private final class Call implements StreamObserver<LinkHeartbeat> {
-    private final long number = calls.incrementAndGet();
+    private final long streamId = lastStreamId.incrementAndGet();
     private final ServerCallStreamObserver<LinkHeartbeatReply> replies;
 
     Call(ServerCallStreamObserver<LinkHeartbeatReply> replies) {
@@ -48,7 +48,7 @@ final class HeartbeatService extends HeartbeatsGrpc.HeartbeatsImplBase {
     @Override
     public synchronized void onNext(LinkHeartbeat heartbeat) {
       if (heartbeat.hasBalancer()) {
-        health.heard(number, heartbeat.getBalancer());
+        health.onBalancerHeartbeat(streamId, heartbeat.getBalancer());
       }
       // Replies to a caller that does not read would pile up.
       if (open.contains(this) && replies.isReady()) {

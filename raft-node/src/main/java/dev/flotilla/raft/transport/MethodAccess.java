@@ -49,55 +49,55 @@ import org.jspecify.annotations.Nullable;
 final class MethodAccess implements ServerInterceptor {
   static final Map<String, Set<Role>> ROLES =
       Map.ofEntries(
-          row(PeerGrpc.getMessagesMethod(), NODE),
-          row(PeerGrpc.getBulkMethod(), NODE),
-          row(PeerGrpc.getPulsesMethod(), NODE),
+          allow(PeerGrpc.getMessagesMethod(), NODE),
+          allow(PeerGrpc.getBulkMethod(), NODE),
+          allow(PeerGrpc.getPulsesMethod(), NODE),
           // Nodes are clients too: leaders record their groups' members in the metadata group.
-          row(ClientGrpc.getExchangeMethod(), NODE, BALANCER, ADMIN, CLIENT),
-          row(ControlGrpc.getExchangeMethod(), NODE),
-          row(HeartbeatsGrpc.getExchangeMethod(), NODE, BALANCER),
-          row(LoadBoardsGrpc.getPostMethod(), BALANCER),
-          row(LoadBoardsGrpc.getReadMethod(), BALANCER, ADMIN),
-          row(ClientGrpc.getLayoutMethod(), NODE, BALANCER, ADMIN, CLIENT, MONITOR, BACKUP),
+          allow(ClientGrpc.getExchangeMethod(), NODE, BALANCER, ADMIN, CLIENT),
+          allow(ControlGrpc.getExchangeMethod(), NODE),
+          allow(HeartbeatsGrpc.getExchangeMethod(), NODE, BALANCER),
+          allow(LoadBoardsGrpc.getPostMethod(), BALANCER),
+          allow(LoadBoardsGrpc.getReadMethod(), BALANCER, ADMIN),
+          allow(ClientGrpc.getLayoutMethod(), NODE, BALANCER, ADMIN, CLIENT, MONITOR, BACKUP),
           // The driver (the control loop on the metadata group's leader) runs on a node, and needs
           // to read the status and change members.
-          row(AdminGrpc.getStatusMethod(), NODE, BALANCER, ADMIN, CLIENT, MONITOR, BACKUP),
-          row(AdminGrpc.getRecordDeletionMethod(), NODE, BALANCER, ADMIN, CLIENT),
-          row(AdminGrpc.getTransferLeadershipMethod(), BALANCER, ADMIN),
-          row(AdminGrpc.getChangeMembersMethod(), NODE, BALANCER, ADMIN),
-          row(AdminGrpc.getRaiseFormatMethod(), BALANCER, ADMIN),
-          row(RestoreGrpc.getBeginMethod(), BALANCER, ADMIN),
-          row(RestoreGrpc.getWriteMethod(), BALANCER, ADMIN),
-          row(RestoreGrpc.getSealMethod(), BALANCER, ADMIN),
-          row(RestoreGrpc.getFoundMethod(), BALANCER, ADMIN),
-          row(RestoreGrpc.getDiscardMethod(), BALANCER, ADMIN),
-          row(RestoreGrpc.getListSeedsMethod(), BALANCER, ADMIN),
-          row(RecoveryGrpc.getInspectMethod(), BALANCER, ADMIN),
-          row(RecoveryGrpc.getReadSlotsMethod(), BALANCER, ADMIN),
-          row(RecoveryGrpc.getCopyReplicaMethod(), BALANCER, ADMIN),
-          row(RecoveryGrpc.getReadCopyMethod(), BALANCER, ADMIN),
-          row(RecoveryGrpc.getDropCopyMethod(), BALANCER, ADMIN),
-          row(RecoveryGrpc.getStopReplicaMethod(), BALANCER, ADMIN),
-          row(CutsGrpc.getHoldMethod(), NODE),
-          row(CutsGrpc.getReleaseMethod(), NODE),
-          row(BackupSourceGrpc.getTakeCutMethod(), BACKUP, ADMIN),
-          row(BackupSourceGrpc.getReadLogMethod(), BACKUP, ADMIN),
-          row(BackupSourceGrpc.getReadRecordMethod(), BACKUP, ADMIN),
-          row(BackupSourceGrpc.getUpdateRecordMethod(), BACKUP, ADMIN),
+          allow(AdminGrpc.getStatusMethod(), NODE, BALANCER, ADMIN, CLIENT, MONITOR, BACKUP),
+          allow(AdminGrpc.getRecordDeletionMethod(), NODE, BALANCER, ADMIN, CLIENT),
+          allow(AdminGrpc.getTransferLeadershipMethod(), BALANCER, ADMIN),
+          allow(AdminGrpc.getChangeMembersMethod(), NODE, BALANCER, ADMIN),
+          allow(AdminGrpc.getRaiseFormatMethod(), BALANCER, ADMIN),
+          allow(RestoreGrpc.getBeginMethod(), BALANCER, ADMIN),
+          allow(RestoreGrpc.getWriteMethod(), BALANCER, ADMIN),
+          allow(RestoreGrpc.getSealMethod(), BALANCER, ADMIN),
+          allow(RestoreGrpc.getFoundMethod(), BALANCER, ADMIN),
+          allow(RestoreGrpc.getDiscardMethod(), BALANCER, ADMIN),
+          allow(RestoreGrpc.getListSeedsMethod(), BALANCER, ADMIN),
+          allow(RecoveryGrpc.getInspectMethod(), BALANCER, ADMIN),
+          allow(RecoveryGrpc.getReadSlotsMethod(), BALANCER, ADMIN),
+          allow(RecoveryGrpc.getCopyReplicaMethod(), BALANCER, ADMIN),
+          allow(RecoveryGrpc.getReadCopyMethod(), BALANCER, ADMIN),
+          allow(RecoveryGrpc.getDropCopyMethod(), BALANCER, ADMIN),
+          allow(RecoveryGrpc.getStopReplicaMethod(), BALANCER, ADMIN),
+          allow(CutsGrpc.getHoldMethod(), NODE),
+          allow(CutsGrpc.getReleaseMethod(), NODE),
+          allow(BackupSourceGrpc.getTakeCutMethod(), BACKUP, ADMIN),
+          allow(BackupSourceGrpc.getReadLogMethod(), BACKUP, ADMIN),
+          allow(BackupSourceGrpc.getReadRecordMethod(), BACKUP, ADMIN),
+          allow(BackupSourceGrpc.getUpdateRecordMethod(), BACKUP, ADMIN),
           // A balancer streams a checkpoint for etcd's snapshot call.
-          row(BackupSourceGrpc.getOpenCheckpointMethod(), BACKUP, ADMIN, BALANCER),
-          row(BackupSourceGrpc.getDigestCheckpointMethod(), BACKUP, ADMIN, BALANCER),
-          row(BackupSourceGrpc.getReadCheckpointMethod(), BACKUP, ADMIN, BALANCER),
-          row(BackupSourceGrpc.getKeepCheckpointMethod(), BACKUP, ADMIN, BALANCER),
-          row(BackupSourceGrpc.getCloseCheckpointMethod(), BACKUP, ADMIN, BALANCER),
+          allow(BackupSourceGrpc.getOpenCheckpointMethod(), BACKUP, ADMIN, BALANCER),
+          allow(BackupSourceGrpc.getDigestCheckpointMethod(), BACKUP, ADMIN, BALANCER),
+          allow(BackupSourceGrpc.getReadCheckpointMethod(), BACKUP, ADMIN, BALANCER),
+          allow(BackupSourceGrpc.getKeepCheckpointMethod(), BACKUP, ADMIN, BALANCER),
+          allow(BackupSourceGrpc.getCloseCheckpointMethod(), BACKUP, ADMIN, BALANCER),
           // On Kubernetes operators call from a balancer's pod.
-          row(AdminGrpc.getBootstrapMethod(), BALANCER, ADMIN));
+          allow(AdminGrpc.getBootstrapMethod(), BALANCER, ADMIN));
 
   /**
    * Methods restricted to local callers without TLS. Bootstrap is exempt: it affects only nodes
    * without data, and the first election needs all voters, so a bogus call cannot harm data.
    */
-  private static final Set<String> CHANGES =
+  private static final Set<String> LOCAL_ONLY_METHODS =
       Set.of(
           RestoreGrpc.getBeginMethod().getFullMethodName(),
           RestoreGrpc.getWriteMethod().getFullMethodName(),
@@ -112,7 +112,7 @@ final class MethodAccess implements ServerInterceptor {
           AdminGrpc.getTransferLeadershipMethod().getFullMethodName(),
           AdminGrpc.getChangeMembersMethod().getFullMethodName());
 
-  private static final Set<Role> CONFIGURE = Set.of(NODE, BALANCER, ADMIN);
+  private static final Set<Role> CONFIGURING_ROLES = Set.of(NODE, BALANCER, ADMIN);
 
   private final String cluster;
   private final boolean adminFromAnywhere;
@@ -130,7 +130,7 @@ final class MethodAccess implements ServerInterceptor {
     this.adminFromAnywhere = adminFromAnywhere;
   }
 
-  private static Map.Entry<String, Set<Role>> row(MethodDescriptor<?, ?> method, Role... roles) {
+  private static Map.Entry<String, Set<Role>> allow(MethodDescriptor<?, ?> method, Role... roles) {
     return Map.entry(method.getFullMethodName(), Set.of(roles));
   }
 
@@ -170,7 +170,7 @@ final class MethodAccess implements ServerInterceptor {
    */
   static boolean mayConfigure(Attributes call, String cluster) {
     return call.get(Grpc.TRANSPORT_ATTR_SSL_SESSION) == null
-        || hasRole(identities(call), cluster, CONFIGURE);
+        || hasRole(identities(call), cluster, CONFIGURING_ROLES);
   }
 
   private static boolean hasRole(
@@ -193,8 +193,8 @@ final class MethodAccess implements ServerInterceptor {
     }
     Status denied = Status.PERMISSION_DENIED.withDescription(denial.get());
     boolean isChange = method.equals(AdminGrpc.getChangeMembersMethod().getFullMethodName());
-    if (session == null && isChange && rules.hasOrders()) {
-      return onlyIfOrdered(call, next.startCall(call, headers), denied);
+    if (session == null && isChange && rules.hasPlannedChanges()) {
+      return onlyIfPlanned(call, next.startCall(call, headers), denied);
     }
     call.close(denied, new Metadata());
     return new ServerCall.Listener<>() {};
@@ -204,7 +204,7 @@ final class MethodAccess implements ServerInterceptor {
    * Allows a membership change only if the control plane has planned it. Without certificates, a
    * driver on another machine can be recognized only by what it requests.
    */
-  private <Q> ServerCall.Listener<Q> onlyIfOrdered(
+  private <Q> ServerCall.Listener<Q> onlyIfPlanned(
       ServerCall<Q, ?> call, ServerCall.Listener<Q> service, Status denied) {
     return new ForwardingServerCallListener<>() {
       private ServerCall.Listener<Q> next = service;
@@ -216,8 +216,8 @@ final class MethodAccess implements ServerInterceptor {
 
       @Override
       public void onMessage(Q message) {
-        boolean ordered = message instanceof ChangeMembersRequest change && rules.isOrdered(change);
-        if (!ordered && next.equals(service)) {
+        boolean planned = message instanceof ChangeMembersRequest change && rules.isPlanned(change);
+        if (!planned && next.equals(service)) {
           next = new ServerCall.Listener<>() {};
           call.close(denied, new Metadata());
         }
@@ -229,7 +229,9 @@ final class MethodAccess implements ServerInterceptor {
   private Optional<String> denialByAddress(String method, Attributes call) {
     @Nullable SocketAddress remote = call.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
     @Nullable SocketAddress local = call.get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR);
-    return CHANGES.contains(method) && !adminFromAnywhere && !LocalCaller.isLocal(remote, local)
+    return LOCAL_ONLY_METHODS.contains(method)
+            && !adminFromAnywhere
+            && !LocalCaller.isLocal(remote, local)
         ? Optional.of(
             "this node accepts admin commands from its own machine only;"
                 + " call from there, or set admin: any in its cluster file")

@@ -81,7 +81,7 @@ public final class NodeServer implements AutoCloseable {
       boolean adminFromAnywhere,
       CallRules rules,
       HealthSource health,
-      BindableService... more)
+      BindableService... extraServices)
       throws IOException {
     InetSocketAddress address = new InetSocketAddress(listen.host(), listen.port());
     if (address.isUnresolved()) {
@@ -98,8 +98,8 @@ public final class NodeServer implements AutoCloseable {
             .intercept(new MethodAccess(layout.get().getClusterId(), adminFromAnywhere, rules))
             .intercept(new CallAttributes())
             .addService(clients)
-            .addService(clients.control())
-            .addServices(Stream.of(more).map(BindableService::bindService).toList())
+            .addService(clients.controlService())
+            .addServices(Stream.of(extraServices).map(BindableService::bindService).toList())
             .addService(
                 new AdminService(
                     layout.get().getClusterId(),

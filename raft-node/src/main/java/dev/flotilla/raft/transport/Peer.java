@@ -55,8 +55,8 @@ final class Peer {
             new StreamType.Messages(),
             options.messageBufferBytes(),
             shared,
-            this::messagesUp,
-            this::messagesDown,
+            this::onMessagesUp,
+            this::onMessagesDown,
             this::onPingOrPong);
     this.bulk =
         new PeerLink<>(
@@ -65,7 +65,7 @@ final class Peer {
             options.bulkBufferBytes(),
             shared,
             () -> {},
-            this::bulkDown,
+            this::onBulkDown,
             _ -> {});
     this.pulses =
         new PeerLink<>(
@@ -74,7 +74,7 @@ final class Peer {
             Network.BATCH_BYTES,
             shared,
             distance::ping,
-            this::pulsesDown,
+            this::onPulsesDown,
             this::onPingOrPong);
   }
 
@@ -90,8 +90,8 @@ final class Peer {
     return pulses;
   }
 
-  long distanceNanos() {
-    return distance.nanos();
+  long wanRttNanos() {
+    return distance.rttNanos();
   }
 
   /**
@@ -107,20 +107,20 @@ final class Peer {
       sendPulse(MessageBatch.newBuilder().setPong(batch.getPing()).build());
     } else if (batch.getPong() != 0) {
       distance.onPong(batch.getPong());
-      if (takesPulses() && !pulses.isUp()) {
-        dialers.forEach(dialer -> dialer.linkDown(pulses));
+      if (acceptsPulses() && !pulses.isUp()) {
+        dialers.forEach(dialer -> dialer.onLinkDown(pulses));
       }
     }
   }
 
-  boolean takesPulses() {
-    return distance.takesPulses();
+  boolean acceptsPulses() {
+    return distance.acceptsPulses();
   }
 
   /** Starts dialing, or changes the address. */
   void dial(NodeAddress address) {
     if (isDialing()) {
-      dialers.forEach(dialer -> dialer.readdress(address));
+      dialers.forEach(dialer -> dialer.setAddress(address));
       return;
     }
     messages.allowDials();
@@ -134,7 +134,7 @@ final class Peer {
             new PeerDialer<BulkMessage>(
                 bulk, () -> true, dialsFirst, address, network, cluster, random),
             new PeerDialer<MessageBatch>(
-                pulses, this::takesPulses, dialsFirst, address, network, cluster, random));
+                pulses, this::acceptsPulses, dialsFirst, address, network, cluster, random));
     dialers.forEach(PeerDialer::start);
   }
 
@@ -166,27 +166,27 @@ final class Peer {
     return dialers;
   }
 
-  private void messagesUp() {
+  private void onMessagesUp() {
     log.debug("node {}: connected to node {}", self, node);
     receiver.onPeerConnected(node);
-    distance.measureAnew();
+    distance.restart();
   }
 
-  private void messagesDown() {
+  private void onMessagesDown() {
     receiver.onPeerDisconnected(node);
-    dialers.forEach(dialer -> dialer.linkDown(messages));
+    dialers.forEach(dialer -> dialer.onLinkDown(messages));
   }
 
-  private void pulsesDown() {
+  private void onPulsesDown() {
     distance.ping();
-    dialers.forEach(dialer -> dialer.linkDown(pulses));
+    dialers.forEach(dialer -> dialer.onLinkDown(pulses));
   }
 
   /**
    * Redials the snapshot link. The receiver is not notified, because snapshot transfers resume
    * automatically.
    */
-  private void bulkDown() {
-    dialers.forEach(dialer -> dialer.linkDown(bulk));
+  private void onBulkDown() {
+    dialers.forEach(dialer -> dialer.onLinkDown(bulk));
   }
 }

@@ -25,11 +25,11 @@ import org.jspecify.annotations.Nullable;
  * contacted it.
  */
 final class PeerDialer<M extends MessageLite> {
-  private static final long FIRST_PAUSE_NANOS = 15_000_000L;
-  private static final long MAX_PAUSE_NANOS = 150_000_000L;
+  private static final long INITIAL_BACKOFF_NANOS = 15_000_000L;
+  private static final long MAX_BACKOFF_NANOS = 150_000_000L;
 
   // A refused handshake is likely to be refused again, so the next attempt waits longer.
-  private static final long REFUSED_PAUSE_NANOS = 1_000_000_000L;
+  private static final long REFUSED_BACKOFF_NANOS = 1_000_000_000L;
 
   /** How long the node with the higher id waits, so that the other node can connect first. */
   private static final long YIELD_NANOS = 300_000_000L;
@@ -37,7 +37,7 @@ final class PeerDialer<M extends MessageLite> {
   private static final long MAX_YIELD_NANOS = 1_000_000_000L;
 
   private final PeerLink<M> link;
-  private final BooleanSupplier wanted;
+  private final BooleanSupplier isNeeded;
   private final boolean dialsFirst;
   private final Network network;
   private final ServerIdentity server;
@@ -47,19 +47,19 @@ final class PeerDialer<M extends MessageLite> {
 
   // Used on the event loop only, except that awaitClosed reads the channel.
   private volatile @Nullable ManagedChannel channel;
-  private boolean busy;
+  private boolean dialing;
   private volatile boolean closed;
 
   PeerDialer(
       PeerLink<M> link,
-      BooleanSupplier wanted,
+      BooleanSupplier isNeeded,
       boolean dialsFirst,
       NodeAddress address,
       Network network,
       String cluster,
       RandomGenerator random) {
     this.link = link;
-    this.wanted = wanted;
+    this.isNeeded = isNeeded;
     this.server = new ServerIdentity(cluster, link.peer());
     this.dialsFirst = dialsFirst;
     this.address = address;
@@ -67,7 +67,7 @@ final class PeerDialer<M extends MessageLite> {
     this.loop = network.nextLoop();
     this.backoff =
         dialsFirst
-            ? new Backoff(FIRST_PAUSE_NANOS, MAX_PAUSE_NANOS, random)
+            ? new Backoff(INITIAL_BACKOFF_NANOS, MAX_BACKOFF_NANOS, random)
             : new Backoff(YIELD_NANOS, MAX_YIELD_NANOS, random);
   }
 
@@ -75,7 +75,7 @@ final class PeerDialer<M extends MessageLite> {
     execute(this::dialIfIdle);
   }
 
-  void readdress(NodeAddress newAddress) {
+  void setAddress(NodeAddress newAddress) {
     address = newAddress;
   }
 
@@ -83,22 +83,22 @@ final class PeerDialer<M extends MessageLite> {
    * Called when a stream to the peer has ended, whichever node dialed it, or when the link has
    * become necessary.
    */
-  void linkDown(PeerLink<?> ended) {
+  void onLinkDown(PeerLink<?> ended) {
     if (ended == link) {
       execute(this::dialIfIdle);
     }
   }
 
   private void dialIfIdle() {
-    if (closed || busy || !wanted.getAsBoolean()) {
+    if (closed || dialing || !isNeeded.getAsBoolean()) {
       return;
     }
-    busy = true;
+    dialing = true;
     // Always dial asynchronously, because the caller may hold the link's lock.
-    later(dialsFirst ? 0 : backoff.nextNanos());
+    scheduleDial(dialsFirst ? 0 : backoff.nextNanos());
   }
 
-  private void later(long pauseNanos) {
+  private void scheduleDial(long pauseNanos) {
     try {
       loop.schedule(this::dial, pauseNanos, TimeUnit.NANOSECONDS);
     } catch (RejectedExecutionException networkClosed) {
@@ -110,26 +110,26 @@ final class PeerDialer<M extends MessageLite> {
     if (closed) {
       return;
     }
-    if (link.isUp() || !wanted.getAsBoolean()) {
+    if (link.isUp() || !isNeeded.getAsBoolean()) {
       // The dialer is notified when either condition changes.
-      busy = false;
+      dialing = false;
       return;
     }
     ManagedChannel dialed = network.channelBuilder(address, loop).intercept(server).build();
     channel = dialed;
     PeerLink<M>.Incoming stream = link.newStream(loop, true);
-    link.type().open(dialed, new Inbound(stream, () -> ended(dialed, stream)));
+    link.type().open(dialed, new Inbound(stream, () -> onStreamEnded(dialed, stream)));
   }
 
-  private void ended(ManagedChannel dialed, PeerLink<M>.Incoming stream) {
+  private void onStreamEnded(ManagedChannel dialed, PeerLink<M>.Incoming stream) {
     dialed.shutdownNow();
     if (closed) {
       return;
     }
-    if (stream.wasGreeted()) {
+    if (stream.wasEstablished()) {
       backoff.reset();
     }
-    later(stream.wasRefused() ? REFUSED_PAUSE_NANOS : backoff.nextNanos());
+    scheduleDial(stream.wasRefused() ? REFUSED_BACKOFF_NANOS : backoff.nextNanos());
   }
 
   /** Closes the connection. Its stream must have been completed before. */
@@ -171,18 +171,18 @@ final class PeerDialer<M extends MessageLite> {
    */
   private final class Inbound implements ClientResponseObserver<M, M> {
     private final PeerLink<M>.Incoming incoming;
-    private final Runnable end;
+    private final Runnable onEnd;
     private boolean connected;
 
-    Inbound(PeerLink<M>.Incoming incoming, Runnable end) {
+    Inbound(PeerLink<M>.Incoming incoming, Runnable onEnd) {
       this.incoming = incoming;
-      this.end = end;
+      this.onEnd = onEnd;
     }
 
     @Override
     public void beforeStart(ClientCallStreamObserver<M> outgoing) {
       outgoing.setOnReadyHandler(() -> execute(this::onReady));
-      incoming.begin(outgoing, end);
+      incoming.begin(outgoing, onEnd);
     }
 
     /**
@@ -192,7 +192,7 @@ final class PeerDialer<M extends MessageLite> {
     private void onReady() {
       if (!connected) {
         connected = true;
-        incoming.greet();
+        incoming.sendHello();
       }
       incoming.onReady();
     }

@@ -18,21 +18,21 @@ final class PeerDistance {
    * The number of consecutive slow replies that make a peer distant. The first replies of a cold
    * JVM are always slow.
    */
-  private static final int PROOFS = 8;
+  private static final int REQUIRED_SLOW_REPLIES = 8;
 
-  private static final long PAUSE_MILLIS = 1_000;
+  private static final long PING_INTERVAL_MILLIS = 1_000;
 
   private final Network network;
   private final Consumer<MessageBatch> sender;
-  private volatile long nanos;
-  private volatile boolean isSilent;
+  private volatile long rttNanos;
+  private volatile boolean isUnresponsive;
 
   // Guarded by this.
   private RoundTrip roundTrip = new RoundTrip();
-  private int answers;
+  private int slowReplies;
 
   /** The send time of the outstanding ping, or 0 if there is none. */
-  private long awaited;
+  private long pingSentNanos;
 
   /** Creates an instance that sends its pings through {@code sender}, which must not block. */
   PeerDistance(Network network, Consumer<MessageBatch> sender) {
@@ -43,26 +43,26 @@ final class PeerDistance {
   /**
    * Returns the round-trip time to a distant peer, even an unresponsive one, or 0 for a near peer.
    */
-  long nanos() {
-    return nanos;
+  long rttNanos() {
+    return rttNanos;
   }
 
   /**
    * Returns whether to send the peer pulses (out-of-band heartbeats), which requires that it is
    * distant and has not failed to answer pings on the current connection.
    */
-  boolean takesPulses() {
-    return nanos > 0 && !isSilent;
+  boolean acceptsPulses() {
+    return rttNanos > 0 && !isUnresponsive;
   }
 
   /** Restarts the measurement for a new connection, since the peer may have moved. */
-  synchronized void measureAnew() {
+  synchronized void restart() {
     roundTrip = new RoundTrip();
-    answers = 0;
+    slowReplies = 0;
     ping();
-    if (nanos > 0) {
-      RoundTrip ofConnection = roundTrip;
-      later(() -> noteSilence(ofConnection));
+    if (rttNanos > 0) {
+      RoundTrip measurement = roundTrip;
+      schedule(() -> checkResponsive(measurement));
     }
   }
 
@@ -71,47 +71,47 @@ final class PeerDistance {
    * downgraded to a release that mistakes a pulse for a regular heartbeat. The peer may also just
    * be slow, so it remains distant, and leaders keep retaining the log entries that it needs.
    */
-  private synchronized void noteSilence(RoundTrip ofConnection) {
-    if (roundTrip == ofConnection && answers == 0) {
-      isSilent = true;
+  private synchronized void checkResponsive(RoundTrip measurement) {
+    if (roundTrip == measurement && slowReplies == 0) {
+      isUnresponsive = true;
     }
   }
 
   /** Sends a ping, which supersedes any outstanding ping that a broken connection may have lost. */
   synchronized void ping() {
-    awaited = System.nanoTime() | 1;
-    sender.accept(MessageBatch.newBuilder().setPing(awaited).build());
+    pingSentNanos = System.nanoTime() | 1;
+    sender.accept(MessageBatch.newBuilder().setPing(pingSentNanos).build());
   }
 
   synchronized void onPong(long sentNanos) {
-    if (sentNanos != awaited) {
+    if (sentNanos != pingSentNanos) {
       return;
     }
-    awaited = 0;
-    isSilent = false;
+    pingSentNanos = 0;
+    isUnresponsive = false;
     long now = System.nanoTime();
     roundTrip.add(now, now - sentNanos);
     if (roundTrip.distanceNanos() == 0) {
-      nanos = 0;
-    } else if (++answers < PROOFS) {
+      rttNanos = 0;
+    } else if (++slowReplies < REQUIRED_SLOW_REPLIES) {
       ping();
     } else {
-      nanos = roundTrip.distanceNanos();
-      int answersSoFar = answers;
-      later(() -> resume(answersSoFar));
+      rttNanos = roundTrip.distanceNanos();
+      int repliesSoFar = slowReplies;
+      schedule(() -> resume(repliesSoFar));
     }
   }
 
-  private void later(Runnable task) {
+  private void schedule(Runnable task) {
     try {
-      var _ = network.nextLoop().schedule(task, PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+      var _ = network.nextLoop().schedule(task, PING_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
     } catch (RejectedExecutionException networkClosed) {
       // The network is closed, so the measurement is no longer needed.
     }
   }
 
-  private synchronized void resume(int answersSoFar) {
-    if (awaited == 0 && answers == answersSoFar) {
+  private synchronized void resume(int repliesSoFar) {
+    if (pingSentNanos == 0 && slowReplies == repliesSoFar) {
       ping();
     }
   }

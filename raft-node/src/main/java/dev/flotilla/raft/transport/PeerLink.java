@@ -29,7 +29,7 @@ final class PeerLink<M extends MessageLite> {
   private static final Logger log = LoggerFactory.getLogger(PeerLink.class);
 
   // A stream without a hello from the peer is ended after this time.
-  private static final long GREETING_TIMEOUT_MILLIS = 2_000;
+  private static final long HANDSHAKE_TIMEOUT_MILLIS = 2_000;
 
   /**
    * Shared by the links of one transport.
@@ -53,14 +53,14 @@ final class PeerLink<M extends MessageLite> {
    * Handles messages that carry nothing for the receiver, such as pings. Never called under the
    * lock.
    */
-  private final Consumer<M> onEmpty;
+  private final Consumer<M> onControlMessage;
 
   private volatile @Nullable PeerStream<M> current;
 
   // Guarded by this.
   private @Nullable Incoming established;
-  private @Nullable Incoming awaitingAnswer;
-  private int open;
+  private @Nullable Incoming awaitingHello;
+  private int openStreams;
   private boolean closed;
   private boolean dialsEnded;
   private String lastProblem = "";
@@ -72,14 +72,14 @@ final class PeerLink<M extends MessageLite> {
       Shared shared,
       Runnable onUp,
       Runnable onDown,
-      Consumer<M> onEmpty) {
+      Consumer<M> onControlMessage) {
     this.peer = peer;
     this.type = type;
     this.bufferBytes = bufferBytes;
     this.shared = shared;
     this.onUp = onUp;
     this.onDown = onDown;
-    this.onEmpty = onEmpty;
+    this.onControlMessage = onControlMessage;
   }
 
   int peer() {
@@ -100,7 +100,7 @@ final class PeerLink<M extends MessageLite> {
     if (stream != null && stream.offer(message)) {
       return true;
     }
-    shared.stats.dropped(type.count(message));
+    shared.stats.recordDropped(type.count(message));
     return false;
   }
 
@@ -110,25 +110,25 @@ final class PeerLink<M extends MessageLite> {
    * @param dialed whether this node dialed it
    */
   synchronized Incoming newStream(EventLoop loop, boolean dialed) {
-    open++;
+    openStreams++;
     return new Incoming(new PeerStream<>(type, loop, bufferBytes, shared.stats), dialed);
   }
 
   /** Returns whether no stream is open, whether established or not. */
   synchronized boolean isUnused() {
-    return open == 0;
+    return openStreams == 0;
   }
 
   /** Returns the reason why a stream cannot be established, or empty if it can. */
-  private synchronized Optional<Status> refusalOf(Incoming stream) {
+  private synchronized Optional<Status> rejectionReason(Incoming stream) {
     if (closed) {
       return Optional.of(Status.UNAVAILABLE.withDescription("closing"));
     }
     if (stream.dialed && dialsEnded) {
       return Optional.of(Status.CANCELLED.withDescription("no longer needed"));
     }
-    Incoming rival = established == null ? awaitingAnswer : established;
-    return rival != null && rival.dialedByLowerId() && !stream.dialedByLowerId()
+    Incoming existing = established == null ? awaitingHello : established;
+    return existing != null && existing.dialedByLowerId() && !stream.dialedByLowerId()
         ? Optional.of(Status.ALREADY_EXISTS.withDescription("connected already"))
         : Optional.empty();
   }
@@ -136,13 +136,13 @@ final class PeerLink<M extends MessageLite> {
   /**
    * Returns whether a dialed stream may send its hello, which would replace a working stream at the
    * peer. Once the hello is sent, the peer may establish the stream at any time, so {@link
-   * #refusalOf} takes it into account.
+   * #rejectionReason} takes it into account.
    */
-  private synchronized boolean beginGreeting(Incoming stream) {
+  private synchronized boolean tryBeginHandshake(Incoming stream) {
     if (closed || dialsEnded || established != null || !stream.counted) {
       return false;
     }
-    awaitingAnswer = stream;
+    awaitingHello = stream;
     return true;
   }
 
@@ -150,19 +150,19 @@ final class PeerLink<M extends MessageLite> {
    * Checks and answers the peer's hello under one lock, so that no dial by this node can intervene.
    */
   private synchronized Optional<Status> establish(Incoming incoming) {
-    Optional<Status> error = refusalOf(incoming);
+    Optional<Status> error = rejectionReason(incoming);
     if (error.isPresent()) {
       // Without a hello in return, the peer does not treat the stream as established.
       return error;
     }
-    incoming.greeted = true;
+    incoming.handshakeDone = true;
     if (!incoming.dialed) {
-      incoming.greet();
+      incoming.sendHello();
     }
     Incoming older = established;
     current = incoming.stream;
     established = incoming;
-    awaitingAnswer = null;
+    awaitingHello = null;
     if (older != null) {
       older.stream.end(Status.ABORTED.withDescription("replaced by a newer stream"));
       // gRPC does not report the end of a stream that this node's server ended.
@@ -181,15 +181,15 @@ final class PeerLink<M extends MessageLite> {
   private synchronized void decrementOpen(Incoming stream) {
     if (stream.counted) {
       stream.counted = false;
-      open--;
+      openStreams--;
     }
   }
 
   private synchronized void release(Incoming ended) {
-    ended.stream.lost();
+    ended.stream.onConnectionLost();
     decrementOpen(ended);
-    if (awaitingAnswer == ended) {
-      awaitingAnswer = null;
+    if (awaitingHello == ended) {
+      awaitingHello = null;
     }
     if (current == ended.stream) {
       current = null;
@@ -215,11 +215,15 @@ final class PeerLink<M extends MessageLite> {
   }
 
   /** Logs a connection problem only when it differs from the last one, not at every attempt. */
-  synchronized void logProblem(String what) {
-    if (!closed && current == null && !what.equals(lastProblem)) {
-      lastProblem = what;
+  synchronized void logProblem(String description) {
+    if (!closed && current == null && !description.equals(lastProblem)) {
+      lastProblem = description;
       log.info(
-          "node {}: {} stream to node {}: {}", shared.handshake.self(), type.name(), peer, what);
+          "node {}: {} stream to node {}: {}",
+          shared.handshake.self(),
+          type.name(),
+          peer,
+          description);
     }
   }
 
@@ -243,12 +247,12 @@ final class PeerLink<M extends MessageLite> {
     private final PeerStream<M> stream;
     private final boolean dialed;
 
-    /** Whether {@code open} includes this stream. Guarded by the link. */
+    /** Whether {@code openStreams} includes this stream. Guarded by the link. */
     private boolean counted = true;
 
-    private boolean greeted;
+    private boolean handshakeDone;
     private boolean refused;
-    private Hello greeting = Hello.getDefaultInstance();
+    private Hello peerHello = Hello.getDefaultInstance();
     private @Nullable Runnable onEnd;
 
     private Incoming(PeerStream<M> stream, boolean dialed) {
@@ -264,7 +268,9 @@ final class PeerLink<M extends MessageLite> {
     void begin(CallStreamObserver<M> outgoing, Runnable end) {
       onEnd = end;
       stream.attach(outgoing);
-      stream.loop().schedule(this::endUngreeted, GREETING_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+      stream
+          .loop()
+          .schedule(this::onHandshakeTimeout, HANDSHAKE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     /** Returns whether the node with the lower id dialed this stream. */
@@ -273,51 +279,51 @@ final class PeerLink<M extends MessageLite> {
     }
 
     void onReady() {
-      stream.wake();
+      stream.scheduleDrain();
     }
 
     /** Sends this node's hello. The dialing side sends first. */
-    void greet() {
-      if (dialed && !beginGreeting(this)) {
+    void sendHello() {
+      if (dialed && !tryBeginHandshake(this)) {
         end(Status.CANCELLED.withDescription("no longer needed"));
         return;
       }
-      stream.greet(type.greeting(shared.handshake.greeting(peer)));
+      stream.sendHello(type.wrapHello(shared.handshake.newHello(peer)));
     }
 
-    boolean wasGreeted() {
-      return greeted;
+    boolean wasEstablished() {
+      return handshakeDone;
     }
 
     boolean wasRefused() {
       return refused;
     }
 
-    private void endUngreeted() {
-      if (!greeted && onEnd != null) {
+    private void onHandshakeTimeout() {
+      if (!handshakeDone && onEnd != null) {
         stream.end(Status.DEADLINE_EXCEEDED.withDescription("no greeting"));
-        ended("no greeting within " + GREETING_TIMEOUT_MILLIS + " ms");
+        onEnded("no greeting within " + HANDSHAKE_TIMEOUT_MILLIS + " ms");
       }
     }
 
     @Override
     public void onNext(M message) {
-      if (!greeted) {
-        firstMessage(message);
-      } else if (shared.handshake.isOutdated(greeting)) {
+      if (!handshakeDone) {
+        onFirstMessage(message);
+      } else if (shared.handshake.isOutdated(peerHello)) {
         refuse("node %d runs a release below the cluster's level".formatted(peer));
-      } else if (shared.handshake.isOfOtherGeneration(greeting)) {
+      } else if (shared.handshake.hasOtherGeneration(peerHello)) {
         // The generation identifies the cluster's last restore from a backup.
-        refuse(shared.handshake.otherGeneration(greeting));
+        refuse(shared.handshake.generationError(peerHello));
       } else if (current == stream && type.count(message) > 0) {
         type.deliver(shared.receiver, peer, message);
       } else if (current == stream) {
-        onEmpty.accept(message);
+        onControlMessage.accept(message);
       }
     }
 
-    private void firstMessage(M message) {
-      Optional<Hello> hello = type.greetingIn(message);
+    private void onFirstMessage(M message) {
+      Optional<Hello> hello = type.extractHello(message);
       String error =
           hello
               .map(received -> shared.handshake.accept(received, peer).orElse(""))
@@ -326,22 +332,22 @@ final class PeerLink<M extends MessageLite> {
         refuse(error);
         return;
       }
-      greeting = hello.orElseThrow();
+      peerHello = hello.orElseThrow();
       establish(this).ifPresent(this::end);
     }
 
     private void refuse(String error) {
       if (!refused) {
         refused = true;
-        shared.stats.refused();
+        shared.stats.recordRefusal();
         stream.end(Status.FAILED_PRECONDITION.withDescription(error));
-        ended("refused: " + error);
+        onEnded("refused: " + error);
       }
     }
 
     private void end(Status reason) {
       stream.end(reason);
-      ended(String.valueOf(reason.getDescription()));
+      onEnded(String.valueOf(reason.getDescription()));
     }
 
     @Override
@@ -350,13 +356,13 @@ final class PeerLink<M extends MessageLite> {
       if (status.getCode() == Status.Code.FAILED_PRECONDITION) {
         refused = true;
       }
-      ended(describe(status));
+      onEnded(describe(status));
     }
 
     @Override
     public void onCompleted() {
       stream.finish();
-      ended("closed by the peer");
+      onEnded("closed by the peer");
     }
 
     private static String describe(Status status) {
@@ -364,12 +370,12 @@ final class PeerLink<M extends MessageLite> {
       while (cause != null && cause.getCause() != null) {
         cause = cause.getCause();
       }
-      String what =
+      String description =
           status.getDescription() == null ? status.getCode().name() : status.getDescription();
-      return cause == null ? what : what + ": " + cause.getMessage();
+      return cause == null ? description : description + ": " + cause.getMessage();
     }
 
-    private void ended(String reason) {
+    private void onEnded(String reason) {
       Runnable end = onEnd;
       if (end != null) {
         onEnd = null;

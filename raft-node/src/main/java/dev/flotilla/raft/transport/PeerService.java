@@ -91,7 +91,7 @@ final class PeerService extends PeerGrpc.PeerImplBase {
     }
 
     private boolean identifyPeer(M message) {
-      int node = type.greetingIn(message).map(Hello::getNode).orElse(0);
+      int node = type.extractHello(message).map(Hello::getNode).orElse(0);
       boolean authenticated = node < 1 || MethodAccess.isNode(call, transport.clusterId(), node);
       PeerLink<M>.Incoming accepted =
           authenticated ? transport.accept(node, link, network.currentLoop()) : null;

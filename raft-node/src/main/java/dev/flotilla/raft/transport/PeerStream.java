@@ -22,7 +22,7 @@ final class PeerStream<M extends MessageLite> {
   private final TransportStats stats;
   private final ConcurrentLinkedQueue<M> queue = new ConcurrentLinkedQueue<>();
   private final AtomicLong queuedBytes = new AtomicLong();
-  private final AtomicBoolean woken = new AtomicBoolean();
+  private final AtomicBoolean drainScheduled = new AtomicBoolean();
   private volatile boolean ended;
   private @Nullable CallStreamObserver<M> out;
 
@@ -46,9 +46,9 @@ final class PeerStream<M extends MessageLite> {
    * Sends the handshake message before all queued messages, whatever the queue's limit. Called on
    * the event loop, or before the stream is established.
    */
-  void greet(M greeting) {
+  void sendHello(M hello) {
     if (out != null && !ended) {
-      out.onNext(greeting);
+      out.onNext(hello);
     }
   }
 
@@ -63,20 +63,20 @@ final class PeerStream<M extends MessageLite> {
       return false;
     }
     queue.add(message);
-    wake();
+    scheduleDrain();
     return true;
   }
 
   /** Sends queued messages as soon as gRPC is ready. */
-  void wake() {
-    if (!woken.get() && woken.compareAndSet(false, true)) {
+  void scheduleDrain() {
+    if (!drainScheduled.get() && drainScheduled.compareAndSet(false, true)) {
       execute(this::drain);
     }
   }
 
   private void drain() {
     // Cleared first, so that a later offer wakes the loop again.
-    woken.set(false);
+    drainScheduled.set(false);
     while (!ended && out != null && out.isReady()) {
       M message = queue.poll();
       if (message == null) {
@@ -85,7 +85,7 @@ final class PeerStream<M extends MessageLite> {
       int size = message.getSerializedSize();
       queuedBytes.addAndGet(-size);
       out.onNext(message);
-      stats.sent(type.count(message), size);
+      stats.recordSent(type.count(message), size);
     }
     if (ended) {
       discard();
@@ -93,14 +93,14 @@ final class PeerStream<M extends MessageLite> {
   }
 
   /** Drops and counts the queued messages after the connection was lost. */
-  void lost() {
+  void onConnectionLost() {
     ended = true;
     execute(this::discard);
   }
 
   private void discard() {
     for (M message = queue.poll(); message != null; message = queue.poll()) {
-      stats.dropped(type.count(message));
+      stats.recordDropped(type.count(message));
     }
   }
 

@@ -18,27 +18,27 @@ import java.util.function.LongSupplier;
  */
 public final class RecentBalancers {
   /** A balancer that has stopped is listed for this long. */
-  public static final long MEMORY_NANOS = TimeUnit.SECONDS.toNanos(12);
+  public static final long RETENTION_NANOS = TimeUnit.SECONDS.toNanos(12);
 
   static final int MAX_BALANCERS = 64;
   private static final int MAX_VERSION_CHARS = 40;
 
-  private record Seen(BalancerStatus balancer, long nanos) {}
+  private record LastSeen(BalancerStatus balancer, long nanos) {}
 
   private final LongSupplier nanoTime;
-  private List<FailingTask> ofSupervisor = List.of();
+  private List<FailingTask> supervisorFailures = List.of();
   private long supervisorNanos;
 
   /** The balancers by address, least recently seen first. */
-  private final SequencedMap<String, Seen> seen = new LinkedHashMap<>();
+  private final SequencedMap<String, LastSeen> seen = new LinkedHashMap<>();
 
   RecentBalancers(LongSupplier nanoTime) {
     this.nanoTime = nanoTime;
   }
 
-  synchronized void asked(String address, StatusRequest request) {
+  synchronized void onStatusRequest(String address, StatusRequest request) {
     if (!request.getCaller().getBalancer() && request.getFailingTasksCount() > 0) {
-      ofSupervisor = Tasks.limited(request.getFailingTasksList());
+      supervisorFailures = Tasks.sanitize(request.getFailingTasksList());
       supervisorNanos = nanoTime.getAsLong();
     }
     // Release 0.1 does not identify the caller. Its balancers are recognized because they poll for
@@ -51,13 +51,13 @@ public final class RecentBalancers {
     BalancerStatus.Builder balancer =
         BalancerStatus.newBuilder()
             .setAddress(address)
-            .addAllFailingTasks(Tasks.limited(request.getFailingTasksList()));
+            .addAllFailingTasks(Tasks.sanitize(request.getFailingTasksList()));
     balancer
         .getProgramBuilder()
         .setVersion(version.substring(0, Math.min(version.length(), MAX_VERSION_CHARS)))
         .setNewestLevel(caller.getNewestLevel())
         .setBalancer(true);
-    seen.putLast(address, new Seen(balancer.build(), nanoTime.getAsLong()));
+    seen.putLast(address, new LastSeen(balancer.build(), nanoTime.getAsLong()));
     if (seen.size() > MAX_BALANCERS) {
       seen.pollFirstEntry();
     }
@@ -65,11 +65,13 @@ public final class RecentBalancers {
 
   synchronized List<BalancerStatus> list() {
     long now = nanoTime.getAsLong();
-    seen.values().removeIf(each -> now - each.nanos() > MEMORY_NANOS);
-    return seen.values().stream().map(Seen::balancer).toList();
+    seen.values().removeIf(each -> now - each.nanos() > RETENTION_NANOS);
+    return seen.values().stream().map(LastSeen::balancer).toList();
   }
 
   synchronized List<FailingTask> failingTasksOfSupervisor() {
-    return nanoTime.getAsLong() - supervisorNanos > MEMORY_NANOS ? List.of() : ofSupervisor;
+    return nanoTime.getAsLong() - supervisorNanos > RETENTION_NANOS
+        ? List.of()
+        : supervisorFailures;
   }
 }

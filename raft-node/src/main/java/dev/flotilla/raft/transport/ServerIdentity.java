@@ -27,12 +27,12 @@ record ServerIdentity(String cluster, int node) implements ClientInterceptor {
               private boolean wrongNode;
 
               @Override
-              public void onHeaders(Metadata answer) {
+              public void onHeaders(Metadata responseHeaders) {
                 wrongNode = !MethodAccess.isNode(getAttributes(), cluster, node);
                 if (wrongNode) {
                   cancel("the certificate there is not that of node " + node, null);
                 } else {
-                  super.onHeaders(answer);
+                  super.onHeaders(responseHeaders);
                 }
               }
 

@@ -20,10 +20,10 @@ sealed interface StreamType<M extends MessageLite> {
 
   String name();
 
-  M greeting(Hello hello);
+  M wrapHello(Hello hello);
 
   /** Returns the handshake's {@link Hello}, if the message contains one. */
-  Optional<Hello> greetingIn(M message);
+  Optional<Hello> extractHello(M message);
 
   /** Returns the number of items for the receiver in the message, counting a keep-alive as one. */
   int count(M message);
@@ -36,12 +36,12 @@ sealed interface StreamType<M extends MessageLite> {
   sealed interface Batches extends StreamType<MessageBatch> {
 
     @Override
-    default MessageBatch greeting(Hello hello) {
+    default MessageBatch wrapHello(Hello hello) {
       return MessageBatch.newBuilder().setHello(hello).build();
     }
 
     @Override
-    default Optional<Hello> greetingIn(MessageBatch message) {
+    default Optional<Hello> extractHello(MessageBatch message) {
       return message.hasHello() ? Optional.of(message.getHello()) : Optional.empty();
     }
 
@@ -92,12 +92,12 @@ sealed interface StreamType<M extends MessageLite> {
     }
 
     @Override
-    public BulkMessage greeting(Hello hello) {
+    public BulkMessage wrapHello(Hello hello) {
       return BulkMessage.newBuilder().setHello(hello).build();
     }
 
     @Override
-    public Optional<Hello> greetingIn(BulkMessage message) {
+    public Optional<Hello> extractHello(BulkMessage message) {
       return message.hasHello() ? Optional.of(message.getHello()) : Optional.empty();
     }
 

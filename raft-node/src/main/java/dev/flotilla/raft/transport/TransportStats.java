@@ -9,16 +9,16 @@ public final class TransportStats {
   private final LongAdder droppedMessages = new LongAdder();
   private final LongAdder refusals = new LongAdder();
 
-  void sent(int messages, int bytes) {
+  void recordSent(int messages, int bytes) {
     sentMessages.add(messages);
     sentBytes.add(bytes);
   }
 
-  void dropped(int messages) {
+  void recordDropped(int messages) {
     droppedMessages.add(messages);
   }
 
-  void refused() {
+  void recordRefusal() {
     refusals.increment();
   }
 

@@ -153,7 +153,8 @@ public final class MessageCodec {
 
   private static @Nullable Message decodePreVote(int from, int to, long term, RaftMessage m) {
     dev.flotilla.proto.raft.v1.PreVoteRequest body = m.getPreVoteRequest();
-    return negative(body.getLastLogIndex(), body.getLastLogTerm()) || body.getLastLogTerm() > term
+    return anyNegative(body.getLastLogIndex(), body.getLastLogTerm())
+            || body.getLastLogTerm() > term
         ? null
         : new Message.PreVoteRequest(from, to, term, body.getLastLogIndex(), body.getLastLogTerm());
   }
@@ -167,7 +168,8 @@ public final class MessageCodec {
 
   private static @Nullable Message decodeVote(int from, int to, long term, RaftMessage m) {
     dev.flotilla.proto.raft.v1.VoteRequest body = m.getVoteRequest();
-    return negative(body.getLastLogIndex(), body.getLastLogTerm()) || body.getLastLogTerm() > term
+    return anyNegative(body.getLastLogIndex(), body.getLastLogTerm())
+            || body.getLastLogTerm() > term
         ? null
         : new Message.VoteRequest(
             from,
@@ -182,7 +184,7 @@ public final class MessageCodec {
     dev.flotilla.proto.raft.v1.AppendEntries body = m.getAppendEntries();
     long index = body.getPrevIndex();
     long lastTerm = body.getPrevTerm();
-    if (negative(index, lastTerm) || body.getCommitIndex() < 0 || lastTerm > term) {
+    if (anyNegative(index, lastTerm) || body.getCommitIndex() < 0 || lastTerm > term) {
       return null;
     }
     List<Entry> entries = new ArrayList<>(body.getEntriesCount());
@@ -218,8 +220,8 @@ public final class MessageCodec {
   private static @Nullable Message decodeAppendEntriesReply(
       int from, int to, long term, RaftMessage m) {
     dev.flotilla.proto.raft.v1.AppendEntriesReply body = m.getAppendEntriesReply();
-    if (negative(body.getMatchIndex(), body.getRejectedPrevIndex())
-        || negative(body.getHintIndex(), body.getHintTerm())) {
+    if (anyNegative(body.getMatchIndex(), body.getRejectedPrevIndex())
+        || anyNegative(body.getHintIndex(), body.getHintTerm())) {
       return null;
     }
     return new Message.AppendEntriesReply(
@@ -235,7 +237,7 @@ public final class MessageCodec {
 
   private static @Nullable Message decodeHeartbeat(int from, int to, long term, RaftMessage m) {
     dev.flotilla.proto.raft.v1.Heartbeat body = m.getHeartbeat();
-    return negative(body.getRound(), body.getCommitIndex())
+    return anyNegative(body.getRound(), body.getCommitIndex())
         ? null
         : new Message.Heartbeat(
             from,
@@ -263,7 +265,7 @@ public final class MessageCodec {
     return index < 1 ? null : new Message.LogDiffers(from, to, term, index);
   }
 
-  private static boolean negative(long one, long other) {
+  private static boolean anyNegative(long one, long other) {
     return (one | other) < 0;
   }
 

@@ -137,7 +137,7 @@ final class ApplySchedulerTest {
     for (int i = 0; i < 100; i++) {
       new Group().ask();
     }
-    run(2 * ApplyScheduler.WATCH_NANOS);
+    run(2 * ApplyScheduler.WATCHDOG_LINGER_NANOS);
     assertThat(runners.getFirst().passes).isEqualTo(101);
     assertThat(runners).filteredOn(runner -> runner.passes > 0).hasSize(2);
     assertThat(runners).allMatch(runner -> runner.dueNanos == NEVER);

@@ -196,7 +196,7 @@ final class CoreCluster {
   void requireStoredOnQuorum(long index, long term, Membership membership) {
     ClusterChecks.require(
         new Quorum(membership)
-            .holds(voter ->
+            .isSatisfiedBy(voter ->
                 nodes.containsKey(voter)
                     && node(voter).hasStored(membership.incarnationOf(voter), index, term)),
         "entry " + index + " of term " + term + " committed without being stored by " + membership);

@@ -20,30 +20,30 @@ class EntryLogTest {
       log.append(entry);
       disk.append(List.of(entry));
     }
-    log.madeDurable(ENTRIES, 1);
+    log.markDurable(ENTRIES, 1);
   }
 
   @Test
   void appliedEntriesLeaveMemoryButForTheLastFew() {
-    log.release(40, List.of());
+    log.evictApplied(40, List.of());
     assertThat(entriesOnDiskOnly()).isEqualTo(40);
 
-    log.release(ENTRIES, List.of());
+    log.evictApplied(ENTRIES, List.of());
     assertThat(entriesOnDiskOnly()).isEqualTo(94);
   }
 
   @Test
   void entriesStayUntilTheyAreSentToASlowFollower() {
-    log.release(ENTRIES, List.of(followerAt(ENTRIES + 1), followerAt(31)));
+    log.evictApplied(ENTRIES, List.of(followerAt(ENTRIES + 1), followerAt(31)));
 
     assertThat(entriesOnDiskOnly()).isEqualTo(30);
   }
 
   @Test
   void aFollowerThatIsServedFromTheDiskHoldsNothing() {
-    log.release(40, List.of());
+    log.evictApplied(40, List.of());
 
-    log.release(80, List.of(followerAt(31)));
+    log.evictApplied(80, List.of(followerAt(31)));
 
     assertThat(entriesOnDiskOnly()).isEqualTo(80);
   }

@@ -46,7 +46,11 @@ final class MemberChaos {
       }
       int replaced = random.nextInt(3) == 0 ? 1 + random.nextInt(NODES) : 0;
       boolean promote = learners.contains(id) && random.nextBoolean();
-      members.put(id, promote ? member.promoting(replaced == id ? 0 : replaced) : member.settled());
+      members.put(
+          id,
+          promote
+              ? member.withPromotion(replaced == id ? 0 : replaced)
+              : member.withoutPromotion());
     }
     if (voters.isEmpty()) {
       return;

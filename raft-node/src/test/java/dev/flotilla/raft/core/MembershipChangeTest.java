@@ -87,7 +87,7 @@ class MembershipChangeTest {
         ConfigChange.firstStep(voters(1, 2, 3), learners(Set.of(1, 2), Set.of(3, 4)));
     assertThat(joint)
         .isEqualTo(new Membership(Set.of(1, 2), Set.of(1, 2, 3), Set.of(4), Set.of(3)));
-    assertThat(ConfigChange.leave(joint)).isEqualTo(learners(Set.of(1, 2), Set.of(3, 4)));
+    assertThat(ConfigChange.leaveJoint(joint)).isEqualTo(learners(Set.of(1, 2), Set.of(3, 4)));
   }
 
   @Test

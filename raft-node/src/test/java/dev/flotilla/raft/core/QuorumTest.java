@@ -13,20 +13,20 @@ class QuorumTest {
   @Test
   void aMajorityHasReachedTheMedian() {
     Quorum three = new Quorum(TestReplica.voters(1, 2, 3));
-    assertThat(three.reached(node -> node * 10L)).isEqualTo(20);
+    assertThat(three.quorumValue(node -> node * 10L)).isEqualTo(20);
     Quorum four = new Quorum(TestReplica.voters(1, 2, 3, 4));
-    assertThat(four.reached(node -> node * 10L)).isEqualTo(20);
+    assertThat(four.quorumValue(node -> node * 10L)).isEqualTo(20);
   }
 
   @Test
   void h6AJointMembershipNeedsBothHalves() {
     Quorum joint =
         new Quorum(new Membership(Set.of(1, 2, 3), Set.of(4, 5, 6), Set.of(7), Set.of()));
-    assertThat(joint.holds(Set.of(1, 2, 3, 4, 7)::contains)).isFalse();
-    assertThat(joint.holds(Set.of(1, 2, 4, 5)::contains)).isTrue();
-    assertThat(joint.reached(node -> node <= 3 ? 9 : 4)).isEqualTo(4);
-    assertThat(joint.cannotHold(Set.of(4, 5)::contains)).isTrue();
-    assertThat(joint.cannotHold(Set.of(1, 4, 7)::contains)).isFalse();
+    assertThat(joint.isSatisfiedBy(Set.of(1, 2, 3, 4, 7)::contains)).isFalse();
+    assertThat(joint.isSatisfiedBy(Set.of(1, 2, 4, 5)::contains)).isTrue();
+    assertThat(joint.quorumValue(node -> node <= 3 ? 9 : 4)).isEqualTo(4);
+    assertThat(joint.isBlockedBy(Set.of(4, 5)::contains)).isTrue();
+    assertThat(joint.isBlockedBy(Set.of(1, 4, 7)::contains)).isFalse();
   }
 
   @Test
@@ -43,11 +43,11 @@ class QuorumTest {
       TreeSet<Integer> outgoing = random.nextBoolean() ? draw(random) : new TreeSet<>();
       Quorum quorum = new Quorum(new Membership(incoming, outgoing, Set.of(), Set.of()));
       long[] values = random.longs(10, 0, 6).toArray();
-      long reached = quorum.reached(node -> values[node]);
-      assertThat(quorum.holds(node -> values[node] >= reached)).isTrue();
-      assertThat(quorum.holds(node -> values[node] > reached)).isFalse();
-      assertThat(quorum.cannotHold(node -> values[node] <= reached)).isTrue();
-      assertThat(quorum.cannotHold(node -> values[node] < reached)).isFalse();
+      long reached = quorum.quorumValue(node -> values[node]);
+      assertThat(quorum.isSatisfiedBy(node -> values[node] >= reached)).isTrue();
+      assertThat(quorum.isSatisfiedBy(node -> values[node] > reached)).isFalse();
+      assertThat(quorum.isBlockedBy(node -> values[node] <= reached)).isTrue();
+      assertThat(quorum.isBlockedBy(node -> values[node] < reached)).isFalse();
     }
   }
 

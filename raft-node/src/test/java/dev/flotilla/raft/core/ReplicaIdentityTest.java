@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.flotilla.raft.core.Effect.Append;
 import dev.flotilla.raft.core.Effect.ProposalRefused;
 import dev.flotilla.raft.core.Effect.Refusal;
-import dev.flotilla.raft.core.Effect.UnknownPeerHeard;
+import dev.flotilla.raft.core.Effect.UnknownPeerSeen;
 import dev.flotilla.raft.core.Message.AppendEntries;
 import dev.flotilla.raft.core.Message.AppendEntriesReply;
 import dev.flotilla.raft.core.Message.Heartbeat;
@@ -32,7 +32,7 @@ class ReplicaIdentityTest {
     TreeMap<Integer, Member> members = new TreeMap<>();
     membership
         .all()
-        .forEach(node -> members.put(node, Member.unregistered(node).registeredAs(10L * node)));
+        .forEach(node -> members.put(node, Member.unregistered(node).withIncarnation(10L * node)));
     return membership.withMembers(members);
   }
 
@@ -194,7 +194,7 @@ class ReplicaIdentityTest {
     leader.sync();
     List<Effect> effects = acknowledge(leader, 2, 21, 2);
     assertThat(leader.status().commitIndex()).isEqualTo(1);
-    assertThat(effects).containsExactly(new UnknownPeerHeard(2, 20, 21));
+    assertThat(effects).containsExactly(new UnknownPeerSeen(2, 20, 21));
     assertThat(acknowledge(leader, 2, 21, 2)).as("said once").isEmpty();
     acknowledge(leader, 2, 20, 2);
     assertThat(leader.status().commitIndex()).isEqualTo(2);
@@ -206,7 +206,7 @@ class ReplicaIdentityTest {
     List<Effect> read = leader.step(new Input.Read(9, false));
     long round = only(sent(read), Heartbeat.class).getFirst().round();
     assertThat(leader.receive(new HeartbeatReply(3, 1, 1, round), 31))
-        .containsExactly(new UnknownPeerHeard(3, 30, 31));
+        .containsExactly(new UnknownPeerSeen(3, 30, 31));
     assertThat(leader.receive(new HeartbeatReply(3, 1, 1, round), 30))
         .contains(new Effect.ReadReady(9, 1, Long.MAX_VALUE));
   }

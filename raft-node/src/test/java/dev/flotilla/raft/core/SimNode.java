@@ -388,7 +388,7 @@ final class SimNode {
       case Effect.RoleChanged changed -> cluster.trace("n" + id + " " + changed);
       case Effect.TransferEnded ended ->
           cluster.mark(ended.newLeader() == 0 ? "transfer given up" : "transfer done");
-      case Effect.UnknownPeerHeard heard -> cluster.mark("unknown peer heard");
+      case Effect.UnknownPeerSeen heard -> cluster.mark("unknown peer heard");
       case Effect.RemovalLearned learned -> cluster.mark("removal learned");
       case Effect.LogDiffers differs -> throw new AssertionError("n" + id + ": " + differs);
       case Effect.LogDiffersFromQuorum diverged ->

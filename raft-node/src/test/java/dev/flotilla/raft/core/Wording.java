@@ -102,7 +102,7 @@ final class Wording {
       case Effect.Compacted e -> "deletes its log up to " + e.base().index();
       case Effect.TransferEnded e -> "ends the transfer: " + e.reason();
       case Effect.MembershipChanged e -> "uses " + of(e.membership());
-      case Effect.UnknownPeerHeard e -> "ignores n" + e.node() + ": not the registered replica";
+      case Effect.UnknownPeerSeen e -> "ignores n" + e.node() + ": not the registered replica";
       case Effect.LogDiffers e -> "n" + e.node() + " has another log at " + e.index();
       case Effect.LogDiffersFromQuorum e -> "a quorum has another log at " + e.index();
       case Effect.RemovalLearned e -> "learns that it was removed at " + e.index();

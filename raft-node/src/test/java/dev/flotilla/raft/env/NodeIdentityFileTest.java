@@ -32,7 +32,7 @@ final class NodeIdentityFileTest {
   @Test
   void theGenerationSurvivesACrashAndLaterChanges() throws IOException {
     assertThat(open("c1", 3, 1).generation()).isZero();
-    open("c1", 3, 1).join(-7);
+    open("c1", 3, 1).setGeneration(-7);
     disk.crashLosingAllUnsynced();
     open("c1", 3, 1).markReady();
     assertThat(open("c1", 3, 1).generation()).isEqualTo(-7);
@@ -44,7 +44,7 @@ final class NodeIdentityFileTest {
     NodeIdentityFile joined =
         NodeIdentityFile.openOrCreate(disk, "c1", 3, new SplittableRandom(1), List.of(), 2);
     NodeLevel level = NodeLevel.of(disk, joined);
-    level.joinGenerationsWhile(() -> true);
+    level.allowGenerationChangeWhile(() -> true);
     assertThat(level.joinGeneration(7)).isTrue();
     assertThat(level.format()).isEqualTo(4);
     assertThat(open("c1", 3, 1).format()).isEqualTo(4);

@@ -164,7 +164,7 @@ final class SimulatedDiskTest extends DiskContract {
     disk.syncDirectory("");
     disk.setFaults(
         writeBack((path, position) ->
-            position == 512 ? SimulatedWriteBack.LOST : SimulatedWriteBack.LANDS));
+            position == 512 ? SimulatedWriteBack.LOST : SimulatedWriteBack.PERSISTED));
     try (DiskFile file = disk.open("a", OpenMode.READ_WRITE)) {
       file.write(0, bytes("n".repeat(1024)));
       file.sync();
@@ -223,7 +223,7 @@ final class SimulatedDiskTest extends DiskContract {
 
           @Override
           public SimulatedWriteBack writeBackOfFailedSync(String path, long position) {
-            return position == 512 ? SimulatedWriteBack.LANDS : SimulatedWriteBack.LOST;
+            return position == 512 ? SimulatedWriteBack.PERSISTED : SimulatedWriteBack.LOST;
           }
         });
     try (DiskFile file = disk.open("a", OpenMode.READ_WRITE)) {

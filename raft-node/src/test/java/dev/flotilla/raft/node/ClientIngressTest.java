@@ -32,10 +32,10 @@ final class ClientIngressTest {
         RequestBatch.newBuilder()
             .addRequests(Request.newBuilder().setGroup(1).setCommand(page))
             .build();
-    ingress.submit(new RecordingClient(), batch, /* own= */ false);
-    ingress.submit(new RecordingClient(), batch, /* own= */ true);
+    ingress.submit(new RecordingClient(), batch, /* internal= */ false);
+    ingress.submit(new RecordingClient(), batch, /* internal= */ true);
 
-    EventQueue.Delivery delivery = new EventQueue.Delivery();
+    EventQueue.PassInput delivery = new EventQueue.PassInput();
     queue.drainInto(delivery);
     assertThat(delivery.calls).hasSize(1);
   }
@@ -64,7 +64,7 @@ final class ClientIngressTest {
             .addRequests(Request.newBuilder().setGroup(1).setCommand(yes))
             .build());
 
-    EventQueue.Delivery delivery = new EventQueue.Delivery();
+    EventQueue.PassInput delivery = new EventQueue.PassInput();
     queue.drainInto(delivery);
     assertThat(delivery.calls).map(ClientCall::kind).containsExactly(ClientCall.Kind.COMMAND);
     assertThat(delivery.calls).map(ClientCall::body).containsExactly(yes);
@@ -92,7 +92,7 @@ final class ClientIngressTest {
             .build();
     ingress.submit(new RecordingClient(), RequestBatch.newBuilder().addRequests(forever).build());
 
-    EventQueue.Delivery delivery = new EventQueue.Delivery();
+    EventQueue.PassInput delivery = new EventQueue.PassInput();
     queue.drainInto(delivery);
     assertThat(delivery.calls).hasSize(1);
     assertThat(delivery.calls.getFirst().deadlineNanos() - clock.nanoTime())

@@ -87,7 +87,7 @@ final class ClientRequestFuzzTest {
           public void flush() {}
         },
         batch);
-    EventQueue.Delivery delivery = new EventQueue.Delivery();
+    EventQueue.PassInput delivery = new EventQueue.PassInput();
     queue.drainInto(delivery);
     assertThat(delivery.calls.size() + refused.size()).isEqualTo(batch.getRequestsCount());
   }
@@ -96,7 +96,7 @@ final class ClientRequestFuzzTest {
   void frames() {
     Fuzzer.of("command frames")
         .allow(IllegalArgumentException.class)
-        .example(CommandFrame.encodeOwn(new byte[] {1, 2, 3}))
+        .example(CommandFrame.encodeInternal(new byte[] {1, 2, 3}))
         .example(
             CommandFrame.encode(
                 List.of(ByteString.copyFromUtf8("first"), ByteString.copyFromUtf8("second"))))

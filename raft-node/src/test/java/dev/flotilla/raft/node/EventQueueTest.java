@@ -12,7 +12,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 final class EventQueueTest {
-  private final EventQueue.Delivery delivery = new EventQueue.Delivery();
+  private final EventQueue.PassInput delivery = new EventQueue.PassInput();
 
   private static List<ClientCall> calls(int count, int bytes) {
     List<ClientCall> calls = new ArrayList<>();
@@ -27,19 +27,19 @@ final class EventQueueTest {
   private static EventQueue.PeerBatch peerBatch(long bytes) {
     Message message = new Message.HeartbeatReply(2, 1, 1, 1);
     return new EventQueue.PeerBatch(
-        2, PeerReport.NONE, List.of(new EventQueue.Addressed(1, message, 0, 0)), bytes);
+        2, PeerReport.NONE, List.of(new EventQueue.GroupMessage(1, message, 0, 0)), bytes);
   }
 
   @Test
   void onePassTakesABoundedAmountAndLeavesTheRest() {
     EventQueue queue = new EventQueue(Long.MAX_VALUE);
-    queue.offerCalls(calls(EventQueue.PASS_REQUESTS + 5, 1));
+    queue.offerCalls(calls(EventQueue.MAX_REQUESTS_PER_PASS + 5, 1));
     for (int i = 0; i < 5; i++) {
-      queue.offerPeer(peerBatch(EventQueue.PASS_PEER_BYTES / 2));
+      queue.offerPeer(peerBatch(EventQueue.MAX_PEER_BYTES_PER_PASS / 2));
     }
 
     queue.drainInto(delivery);
-    assertThat(delivery.calls).hasSize(EventQueue.PASS_REQUESTS);
+    assertThat(delivery.calls).hasSize(EventQueue.MAX_REQUESTS_PER_PASS);
     assertThat(delivery.peers).hasSize(2);
     assertThat(queue.isEmpty()).isFalse();
     delivery.clear();
@@ -68,7 +68,7 @@ final class EventQueueTest {
     queue.onEvent(new ApplyEvent.Drained());
     queue.drainInto(delivery);
 
-    assertThat(delivery.applies).hasSize(10_001);
+    assertThat(delivery.applyEvents).hasSize(10_001);
   }
 
   @Test
@@ -82,7 +82,7 @@ final class EventQueueTest {
     assertThat(wakes).hasSize(1);
 
     queue.drainInto(delivery);
-    assertThat(delivery.applies).hasSize(1);
+    assertThat(delivery.applyEvents).hasSize(1);
   }
 
   @Test
@@ -92,6 +92,6 @@ final class EventQueueTest {
 
     assertThat(queue.offerCalls(calls(1, 1))).isFalse();
     assertThat(queue.offerPeer(peerBatch(1))).isFalse();
-    assertThat(queue.ask(new LoopEvent.PeerDisconnected(2))).isFalse();
+    assertThat(queue.offerAdmin(new LoopEvent.PeerDisconnected(2))).isFalse();
   }
 }

@@ -208,7 +208,7 @@ public final class MemoryNetwork {
     }
 
     @Override
-    public long distanceNanos(int other) {
+    public long wanRttNanos(int other) {
       WideLink way = wide.get(new Link(node, other));
       return way == null ? 0 : way.roundTripNanos;
     }

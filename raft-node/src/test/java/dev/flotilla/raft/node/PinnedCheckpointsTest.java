@@ -64,7 +64,7 @@ final class PinnedCheckpointsTest {
   }
 
   private List<String> folders() throws IOException {
-    return disk.list(PinnedCheckpoints.FOLDER);
+    return disk.list(PinnedCheckpoints.DIRECTORY);
   }
 
   @Test
@@ -83,7 +83,7 @@ final class PinnedCheckpointsTest {
   void itIsReleasedWhenItsReaderIsSilentForAMinute() throws IOException {
     OpenedCheckpoint silent = open(GROUP, 0);
     OpenedCheckpoint read = open(GROUP, 0);
-    clock.advanceNanos(PinnedCheckpoints.IDLE_NANOS - 1);
+    clock.advanceNanos(PinnedCheckpoints.IDLE_TIMEOUT_NANOS - 1);
     checkpoints.sha256(whole(read));
     checkpoints.expire();
     assertThat(folders()).hasSize(2);

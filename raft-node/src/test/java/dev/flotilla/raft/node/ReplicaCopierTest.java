@@ -44,7 +44,7 @@ final class ReplicaCopierTest {
     for (CopyFile file : copy.getFilesList()) {
       if (file.getName().startsWith(ReplicaCopies.LOG)) {
         for (Entry entry :
-            ReplicaCopies.entriesOf(
+            ReplicaCopies.parseEntries(
                 new ReplicaCopies(disk).read(copy.getFolder(), file.getName(), 0))) {
           payloads.add(new String(entry.payload(), StandardCharsets.ISO_8859_1));
         }
@@ -90,7 +90,7 @@ final class ReplicaCopierTest {
         long last = cluster.replica(id, GROUP).getLastIndex();
         if (finished || last != ReplicaCopies.endOf(read).getIndex()) {
           assertThat(last).isZero();
-          assertThat(logOf(disk, new ReplicaCopies(disk).kept().getFirst()))
+          assertThat(logOf(disk, new ReplicaCopies(disk).listKept().getFirst()))
               .contains("set a acknowledged");
         }
       }
@@ -110,7 +110,7 @@ final class ReplicaCopierTest {
       assertThatThrownBy(() -> await(cluster, node(cluster, id).copyReplica(99, false)))
           .hasMessageContaining("no open replica");
 
-      assertThat(new ReplicaCopies(cluster.nodes.get(id).disk).kept()).isEmpty();
+      assertThat(new ReplicaCopies(cluster.nodes.get(id).disk).listKept()).isEmpty();
       cluster.write("set a 3");
     }
   }
@@ -149,7 +149,7 @@ final class ReplicaCopierTest {
       copies.drop(kept.getFolder());
       copies.drop("copies/..");
       copies.dropAll();
-      assertThat(copies.kept()).containsExactly(kept);
+      assertThat(copies.listKept()).containsExactly(kept);
     }
   }
 }

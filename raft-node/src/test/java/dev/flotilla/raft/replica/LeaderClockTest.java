@@ -18,7 +18,7 @@ final class LeaderClockTest {
   private boolean quorumHeard = true;
 
   LeaderClockTest() {
-    clock.jumpWallTo(NOON);
+    clock.setWallMillis(NOON);
   }
 
   private LeaderClock groupAt(long lastMillis) {
@@ -57,7 +57,7 @@ final class LeaderClockTest {
     group.millis();
     quorumHeard = true;
 
-    group.lead();
+    group.onElected();
 
     assertThat(group.millis()).isEqualTo(NOON);
   }
@@ -89,7 +89,7 @@ final class LeaderClockTest {
   void isNeverBehindATimeThatAnotherReplicaNamed() {
     LeaderClock group = groupAt(NOON);
 
-    group.note(NOON + HOUR);
+    group.advanceTo(NOON + HOUR);
 
     assertThat(group.millis()).isEqualTo(NOON + HOUR);
   }

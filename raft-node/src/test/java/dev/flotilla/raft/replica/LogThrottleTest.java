@@ -12,7 +12,7 @@ final class LogThrottleTest {
   private final LogThrottle throttle = new LogThrottle();
 
   private boolean isDue(Role role, long term, int leader, long second) {
-    return throttle.isDue(new RoleChanged(role, term, leader), second * SECOND);
+    return throttle.shouldLog(new RoleChanged(role, term, leader), second * SECOND);
   }
 
   @Test
@@ -52,6 +52,6 @@ final class LogThrottleTest {
     for (int second = 0; second < 600; second++) {
       told += isDue(Role.FOLLOWER, 4, second % 2 == 0 ? 0 : 2, second) ? 1 : 0;
     }
-    assertThat(told).isEqualTo(10 * LogThrottle.MAX_A_MINUTE);
+    assertThat(told).isEqualTo(10 * LogThrottle.MAX_PER_MINUTE);
   }
 }

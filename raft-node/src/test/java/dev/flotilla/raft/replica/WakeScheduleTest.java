@@ -24,22 +24,22 @@ class WakeScheduleTest {
   @CsvSource({"7, 7", "400, 50"})
   void whileClientsAreBusyItPausesAsLongAsTheCommandTookUpToALimit(
       int tookMillis, int pauseMillis) {
-    schedule.proposed(1, nowNanos);
-    schedule.noteClientRequest();
+    schedule.onProposed(1, nowNanos);
+    schedule.onClientRequest();
     applyAfter(tookMillis, 1);
 
     long endNanos = nowNanos + MILLISECONDS.toNanos(pauseMillis);
     assertThat(schedule.nextDeadlineNanos(nowNanos, 0)).isEqualTo(endNanos);
-    assertThat(schedule.due(endNanos - 1, 0)).isEmpty();
-    assertThat(schedule.due(endNanos, 0)).isPresent();
+    assertThat(schedule.dueCommand(endNanos - 1, 0)).isEmpty();
+    assertThat(schedule.dueCommand(endNanos, 0)).isPresent();
   }
 
   @Test
   void itDoesNotPauseIfNoRequestCameDuringTheCommand() {
-    schedule.noteClientRequest();
-    schedule.proposed(1, nowNanos);
+    schedule.onClientRequest();
+    schedule.onProposed(1, nowNanos);
     applyAfter(7, 1);
 
-    assertThat(schedule.due(nowNanos, 0)).isPresent();
+    assertThat(schedule.dueCommand(nowNanos, 0)).isPresent();
   }
 }

@@ -100,12 +100,12 @@ final class SnapshotFleet {
     }
 
     @Override
-    public void received(int group, int from, long term, SnapshotMeta base) {
+    public void onReceived(int group, int from, long term, SnapshotMeta base) {
       reports.add(new Report.Received(id, group, from, term, base));
     }
 
     @Override
-    public void sent(int group, int peer, boolean success, long index) {
+    public void onSent(int group, int peer, boolean success, long index) {
       reports.add(new Report.Sent(id, group, peer, success, index));
     }
   }

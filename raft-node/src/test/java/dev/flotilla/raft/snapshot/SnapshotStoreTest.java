@@ -86,8 +86,8 @@ final class SnapshotStoreTest {
     publish(store, 2);
     publish(store, 3);
     publish(store, 4);
-    SnapshotStore.Hold first = store.hold(held);
-    SnapshotStore.Hold second = store.hold(held);
+    SnapshotStore.Pin first = store.pin(held);
+    SnapshotStore.Pin second = store.pin(held);
 
     store.prune(2);
     assertThat(disk.list(DIRECTORY)).containsExactly("1-3", "3-3", "4-3");

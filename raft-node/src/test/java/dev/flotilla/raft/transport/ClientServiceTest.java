@@ -59,12 +59,12 @@ final class ClientServiceTest {
   private static final CallRules RULES =
       new CallRules() {
         @Override
-        public @Nullable String refusal(Request request, int level, boolean privileged) {
+        public @Nullable String rejectionReason(Request request, int level, boolean privileged) {
           return privileged || request.getGroup() != META ? null : "not for programs";
         }
 
         @Override
-        public @Nullable String postponement(Request request) {
+        public @Nullable String retryReason(Request request) {
           return request.getGroup() == NOT_READY ? "not yet" : null;
         }
       };

@@ -47,8 +47,8 @@ final class DistantPeerTest {
         leader.start(new RecordingReceiver());
         leader.connect(new TreeMap<>(Map.of(2, "127.0.0.1:" + proxy.port())));
         Awaitility.await("both know the distance")
-            .until(() -> leader.distanceNanos(2) > 0 && follower.distanceNanos(1) > 0);
-        assertThat(leader.distanceNanos(2)).isGreaterThanOrEqualTo(2 * ONE_WAY.toNanos());
+            .until(() -> leader.wanRttNanos(2) > 0 && follower.wanRttNanos(1) > 0);
+        assertThat(leader.wanRttNanos(2)).isGreaterThanOrEqualTo(2 * ONE_WAY.toNanos());
         RaftMessage.Builder append = RaftMessage.newBuilder();
         append
             .getAppendEntriesBuilder()
@@ -74,7 +74,7 @@ final class DistantPeerTest {
   void aQuickAnswerEndsThePings() {
     Queue<MessageBatch> pings = new ArrayDeque<>();
     PeerDistance distance = new PeerDistance(network, pings::add);
-    distance.measureAnew();
+    distance.restart();
     assertThat(pings).hasSize(1);
 
     distance.onPong(pings.element().getPing() - 1_000_000_000L);
@@ -83,6 +83,6 @@ final class DistantPeerTest {
       distance.onPong(pings.remove().getPing());
     }
 
-    assertThat(distance.nanos()).isZero();
+    assertThat(distance.rttNanos()).isZero();
   }
 }

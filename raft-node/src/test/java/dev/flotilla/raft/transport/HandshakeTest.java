@@ -20,13 +20,13 @@ final class HandshakeTest {
 
   @Test
   void release01IsAcceptedUntilTheClusterHasALevelAboveIt() throws IOException {
-    Hello old = new Handshake(2, 9, "shop").greeting(1).toBuilder().clearNewestVersion().build();
+    Hello old = new Handshake(2, 9, "shop").newHello(1).toBuilder().clearNewestVersion().build();
     handshake.level().raiseFormat(3);
-    assertThat(handshake.greeting(2).getProtocolVersion()).isEqualTo(2);
+    assertThat(handshake.newHello(2).getProtocolVersion()).isEqualTo(2);
     assertThat(handshake.accept(old, 2)).isEmpty();
 
     handshake.level().raiseLevel(3);
-    assertThat(handshake.greeting(2).getProtocolVersion()).isEqualTo(3);
+    assertThat(handshake.newHello(2).getProtocolVersion()).isEqualTo(3);
     assertThat(handshake.isOutdated(old)).isTrue();
     assertThat(handshake.accept(old, 2))
         .contains("node 2 speaks protocol version 2, node 1 version 3");
@@ -37,10 +37,10 @@ final class HandshakeTest {
     handshake.level().raiseLevel(3);
     Hello old =
         new Handshake(2, 9, "shop")
-            .greeting(1).toBuilder().setProtocolVersion(3).setNewestVersion(3).build();
+            .newHello(1).toBuilder().setProtocolVersion(3).setNewestVersion(3).build();
 
     handshake.level().raiseFormat(4);
-    assertThat(handshake.greeting(2).getProtocolVersion()).isEqualTo(3);
+    assertThat(handshake.newHello(2).getProtocolVersion()).isEqualTo(3);
     assertThat(handshake.accept(old, 2)).isEmpty();
 
     handshake.level().raiseLevel(4);
@@ -51,36 +51,36 @@ final class HandshakeTest {
   @Test
   void aNodeFromBeforeARestoreIsRefusedAndAnEmptyOneJoins() throws IOException {
     Handshake restored = new Handshake(2, 9, "shop");
-    restored.level().joinGenerationsWhile(() -> true);
-    Hello before = handshake.greeting(2);
+    restored.level().allowGenerationChangeWhile(() -> true);
+    Hello before = handshake.newHello(2);
     assertThat(restored.accept(before, 1)).isEmpty();
     assertThat(restored.level().joinGeneration(0xabc)).isTrue();
-    assertThat(restored.isOfOtherGeneration(before)).as("an open stream ends").isTrue();
+    assertThat(restored.hasOtherGeneration(before)).as("an open stream ends").isTrue();
     assertThat(restored.accept(before, 1).orElseThrow())
         .startsWith("node 1 is of generation 0, node 2 of generation abc");
-    assertThat(handshake.accept(restored.greeting(1), 2)).isPresent();
+    assertThat(handshake.accept(restored.newHello(1), 2)).isPresent();
 
-    handshake.level().joinGenerationsWhile(() -> true);
-    assertThat(handshake.accept(restored.greeting(1), 2)).isEmpty();
-    assertThat(restored.accept(handshake.greeting(2), 1)).isEmpty();
+    handshake.level().allowGenerationChangeWhile(() -> true);
+    assertThat(handshake.accept(restored.newHello(1), 2)).isEmpty();
+    assertThat(restored.accept(handshake.newHello(2), 1)).isEmpty();
   }
 
   @Test
   void aRemovedNodeIsRefusedUnlessItHasAnotherFolder() {
     handshake.removed().put(2, 9L);
 
-    assertThat(handshake.accept(new Handshake(2, 9, "shop").greeting(1), 2))
+    assertThat(handshake.accept(new Handshake(2, 9, "shop").newHello(1), 2))
         .contains("node 2 was removed from the cluster");
-    assertThat(handshake.accept(new Handshake(2, 10, "shop").greeting(1), 2)).isEmpty();
+    assertThat(handshake.accept(new Handshake(2, 10, "shop").newHello(1), 2)).isEmpty();
   }
 
   @Test
   void aNodeLearnsTheLevelFromItsOwnClusterOnly() throws IOException {
     Handshake ahead = new Handshake(2, 9, "shop");
     ahead.level().raiseLevel(3);
-    assertThat(ahead.accept(handshake.greeting(2), 1)).isEmpty();
+    assertThat(ahead.accept(handshake.newHello(2), 1)).isEmpty();
 
-    Hello greeting = ahead.greeting(1);
+    Hello greeting = ahead.newHello(1);
     assertThat(handshake.accept(greeting.toBuilder().setClusterId("bank").build(), 2)).isPresent();
     assertThat(handshake.accept(greeting.toBuilder().setProtocolVersion(99).build(), 2))
         .isPresent();
@@ -92,7 +92,7 @@ final class HandshakeTest {
   }
 
   private String validationError(String cluster) {
-    Hello greeting = new Handshake(2, 9, cluster).greeting(1);
+    Hello greeting = new Handshake(2, 9, cluster).newHello(1);
     return handshake.validationError(greeting, 2).orElseThrow();
   }
 }

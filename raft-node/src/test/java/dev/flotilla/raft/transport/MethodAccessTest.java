@@ -71,12 +71,12 @@ final class MethodAccessTest {
     CallRules firstGroup =
         new CallRules() {
           @Override
-          public boolean hasOrders() {
+          public boolean hasPlannedChanges() {
             return true;
           }
 
           @Override
-          public boolean isOrdered(ChangeMembersRequest change) {
+          public boolean isPlanned(ChangeMembersRequest change) {
             return change.getGroup() == 1;
           }
         };

@@ -28,17 +28,17 @@ final class PeerDistanceTest {
 
   @Test
   void aDistantPeerThatAnswersNoPingGetsNoPulsesButStaysDistant() {
-    distance.measureAnew();
-    Awaitility.await().atMost(Duration.ofSeconds(30)).until(() -> distance.nanos() > 0);
+    distance.restart();
+    Awaitility.await().atMost(Duration.ofSeconds(30)).until(() -> distance.rttNanos() > 0);
 
     answers = false;
-    distance.measureAnew();
+    distance.restart();
 
-    Awaitility.await().atMost(Duration.ofSeconds(30)).until(() -> !distance.takesPulses());
-    assertThat(distance.nanos()).as("which decides whether its log is kept").isPositive();
+    Awaitility.await().atMost(Duration.ofSeconds(30)).until(() -> !distance.acceptsPulses());
+    assertThat(distance.rttNanos()).as("which decides whether its log is kept").isPositive();
 
     answers = true;
     distance.ping();
-    Awaitility.await().atMost(Duration.ofSeconds(30)).until(distance::takesPulses);
+    Awaitility.await().atMost(Duration.ofSeconds(30)).until(distance::acceptsPulses);
   }
 }

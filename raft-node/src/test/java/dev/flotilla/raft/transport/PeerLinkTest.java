@@ -31,7 +31,7 @@ final class PeerLinkTest {
   void aDialThatConnectsLateLeavesTheWorkingStreamAlone() {
     FakeCall own = open(true);
     open(false).receiveGreeting();
-    own.incoming.greet();
+    own.incoming.sendHello();
 
     assertThat(own.sent).as("a greeting would replace the stream at node 2").isEmpty();
     assertThat(events).containsExactly("up");
@@ -41,7 +41,7 @@ final class PeerLinkTest {
   void greetingsThatCrossEstablishOneStream() {
     FakeCall own = open(true);
     FakeCall theirs = open(false);
-    own.incoming.greet();
+    own.incoming.sendHello();
     theirs.receiveGreeting();
     own.receiveGreeting();
 
@@ -52,7 +52,7 @@ final class PeerLinkTest {
   @Test
   void aDialThatFailedDoesNotKeepThePeerOut() {
     FakeCall own = open(true);
-    own.incoming.greet();
+    own.incoming.sendHello();
     own.incoming.onError(Status.UNAVAILABLE.asRuntimeException());
     open(false).receiveGreeting();
 
@@ -62,7 +62,7 @@ final class PeerLinkTest {
   @Test
   void aDialThatIsAnsweredAfterDialingHasEndedLeavesNoStream() {
     FakeCall own = open(true);
-    own.incoming.greet();
+    own.incoming.sendHello();
     link.endDialed();
     own.receiveGreeting();
 
@@ -74,7 +74,7 @@ final class PeerLinkTest {
   void aDialThatConnectsAfterDialingHasEndedDoesNotGreet() {
     link.endDialed();
     FakeCall own = open(true);
-    own.incoming.greet();
+    own.incoming.sendHello();
 
     assertThat(own.sent).isEmpty();
     assertThat(link.isUnused()).isTrue();
@@ -90,7 +90,7 @@ final class PeerLinkTest {
 
   @Test
   void theStreamOfAnOldPeerEndsWhenTheLevelRises() throws IOException {
-    Hello old = new Handshake(2, 102, "c1").greeting(1).toBuilder().clearNewestVersion().build();
+    Hello old = new Handshake(2, 102, "c1").newHello(1).toBuilder().clearNewestVersion().build();
     FakeCall call = open(false);
     call.incoming.onNext(MessageBatch.newBuilder().setHello(old).build());
     call.incoming.onNext(MessageBatch.getDefaultInstance());
@@ -117,7 +117,7 @@ final class PeerLinkTest {
 
     void receiveGreeting() {
       incoming.onNext(
-          MessageBatch.newBuilder().setHello(new Handshake(2, 102, "c1").greeting(1)).build());
+          MessageBatch.newBuilder().setHello(new Handshake(2, 102, "c1").newHello(1)).build());
     }
 
     @Override

@@ -16,17 +16,18 @@ final class RecentBalancersTest {
   void balancersAreListedWhileTheyKeepAskingAndCommandsAreNot() {
     StatusRequest following = StatusRequest.newBuilder().setEventsAfter(7).build();
     Program.Builder program = Program.newBuilder().setNewestLevel(3);
-    balancers.asked("old", following);
-    balancers.asked("old command", following.toBuilder().setEventsAfter(0).build());
-    balancers.asked("new command", following.toBuilder().setCaller(program).build());
-    nanos += RecentBalancers.MEMORY_NANOS;
-    balancers.asked("new", StatusRequest.newBuilder().setCaller(program.setBalancer(true)).build());
+    balancers.onStatusRequest("old", following);
+    balancers.onStatusRequest("old command", following.toBuilder().setEventsAfter(0).build());
+    balancers.onStatusRequest("new command", following.toBuilder().setCaller(program).build());
+    nanos += RecentBalancers.RETENTION_NANOS;
+    balancers.onStatusRequest(
+        "new", StatusRequest.newBuilder().setCaller(program.setBalancer(true)).build());
     assertThat(balancers.list()).map(BalancerStatus::getAddress).containsExactly("old", "new");
     nanos++;
     assertThat(balancers.list()).map(BalancerStatus::getAddress).containsExactly("new");
 
     for (int i = 0; i < 1_000; i++) {
-      balancers.asked("port " + i, following);
+      balancers.onStatusRequest("port " + i, following);
     }
     assertThat(balancers.list()).hasSize(RecentBalancers.MAX_BALANCERS);
   }
@@ -34,12 +35,12 @@ final class RecentBalancersTest {
   @Test
   void theTasksOfASupervisorAreKeptWhileItReportsThem() {
     FailingTask task = FailingTask.newBuilder().setName("supervisor").build();
-    balancers.asked("up", StatusRequest.newBuilder().addFailingTasks(task).build());
-    balancers.asked("a command", StatusRequest.getDefaultInstance());
+    balancers.onStatusRequest("up", StatusRequest.newBuilder().addFailingTasks(task).build());
+    balancers.onStatusRequest("a command", StatusRequest.getDefaultInstance());
     assertThat(balancers.failingTasksOfSupervisor()).containsExactly(task);
     assertThat(balancers.list()).isEmpty();
 
-    nanos += RecentBalancers.MEMORY_NANOS + 1;
+    nanos += RecentBalancers.RETENTION_NANOS + 1;
     assertThat(balancers.failingTasksOfSupervisor()).isEmpty();
   }
 }

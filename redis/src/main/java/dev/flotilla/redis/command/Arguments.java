@@ -18,17 +18,17 @@ import java.util.stream.IntStream;
  * code, replaces all default messages.
  */
 public final class Arguments {
-  private static final int MAX_KEYWORD = 32;
+  private static final int MAX_KEYWORD_LENGTH = 32;
 
   private Arguments() {}
 
   /** Returns whether the argument equals the ASCII keyword, ignoring case. */
-  public static boolean is(ByteString argument, String word) {
-    if (argument.size() != word.length()) {
+  public static boolean is(ByteString argument, String keyword) {
+    if (argument.size() != keyword.length()) {
       return false;
     }
-    for (int i = 0; i < word.length(); i++) {
-      if (upperCase(argument.byteAt(i)) != upperCase(word.charAt(i))) {
+    for (int i = 0; i < keyword.length(); i++) {
+      if (upperCase(argument.byteAt(i)) != upperCase(keyword.charAt(i))) {
         return false;
       }
     }
@@ -40,14 +40,14 @@ public final class Arguments {
    * long to be a keyword.
    */
   public static String keyword(ByteString argument) {
-    if (argument.size() > MAX_KEYWORD) {
+    if (argument.size() > MAX_KEYWORD_LENGTH) {
       return "";
     }
-    byte[] word = argument.toByteArray();
-    for (int i = 0; i < word.length; i++) {
-      word[i] = (byte) upperCase(word[i]);
+    byte[] bytes = argument.toByteArray();
+    for (int i = 0; i < bytes.length; i++) {
+      bytes[i] = (byte) upperCase(bytes[i]);
     }
-    return new String(word, StandardCharsets.ISO_8859_1);
+    return new String(bytes, StandardCharsets.ISO_8859_1);
   }
 
   static int upperCase(int c) {
@@ -117,12 +117,12 @@ public final class Arguments {
   }
 
   /** Parses a double, which may be infinite. */
-  public static double real(ByteString argument) {
-    return real(argument, Errors.NOT_A_FLOAT);
+  public static double parseDouble(ByteString argument) {
+    return parseDouble(argument, Errors.NOT_A_FLOAT);
   }
 
   /** Parses a double, which may be infinite. */
-  public static double real(ByteString argument, String error) {
+  public static double parseDouble(ByteString argument, String error) {
     OptionalDouble value = Floats.parse(argument);
     if (value.isEmpty()) {
       throw new CommandError(error);

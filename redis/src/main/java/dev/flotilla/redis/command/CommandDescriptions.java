@@ -13,7 +13,7 @@ final class CommandDescriptions {
     KeyPositions.Range range =
         switch (command.keyPositions()) {
           case KeyPositions.Range fixed -> fixed;
-          case KeyPositions.OfChannels sharded -> sharded.channels();
+          case KeyPositions.ShardedChannels sharded -> sharded.channels();
           case KeyPositions.FirstAndCounted _, KeyPositions.FirstAndStored _ ->
               new KeyPositions.Range(1, 1, 1);
           default -> new KeyPositions.Range(0, 0, 0);
@@ -23,11 +23,11 @@ final class CommandDescriptions {
     return Reply.array(
         Reply.bulk(command.name()),
         Reply.integer(command.arity()),
-        statuses(flags(command)),
+        simpleStringSet(flags(command)),
         Reply.integer(range.first()),
         Reply.integer(range.last()),
         Reply.integer(range.step()),
-        statuses(categories(command).stream().map(category -> "@" + category).toList()),
+        simpleStringSet(categories(command).stream().map(category -> "@" + category).toList()),
         Reply.set(List.of()),
         Reply.set(keySpecs(command)),
         subcommands.isEmpty() ? Reply.set(subcommands) : Reply.array(subcommands));
@@ -36,12 +36,12 @@ final class CommandDescriptions {
   private static List<String> flags(CommandSpec command) {
     List<String> flags = new ArrayList<>();
     for (CommandFlag flag : command.flags()) {
-      if (flag.isOfRedis()) {
+      if (flag.existsInRedis()) {
         flags.add(flag.name().toLowerCase(Locale.ROOT));
       }
     }
     if (!(command.keyPositions() instanceof KeyPositions.Range
-        || command.keyPositions() instanceof KeyPositions.OfChannels)) {
+        || command.keyPositions() instanceof KeyPositions.ShardedChannels)) {
       flags.add("movablekeys");
     }
     return flags;
@@ -70,7 +70,7 @@ final class CommandDescriptions {
    * keys.
    */
   static Reply keyFlags(CommandSpec command) {
-    return statuses(
+    return simpleStringSet(
         command.has(CommandFlag.READONLY)
             ? List.of("RO", "access")
             : List.of("RW", "access", "update"));
@@ -85,13 +85,13 @@ final class CommandDescriptions {
               ? List.of()
               : List.of(
                   keySpec(flags, index(first), range(last < 0 ? last : last - first, step, 0)));
-      case KeyPositions.OfChannels _ -> List.of();
-      case KeyPositions.Counted counted -> List.of(counted(flags, counted));
+      case KeyPositions.ShardedChannels _ -> List.of();
+      case KeyPositions.Counted counted -> List.of(numkeysSpec(flags, counted));
       case KeyPositions.FirstAndCounted both ->
-          List.of(keySpec(flags, index(1), range(0, 1, 0)), counted(flags, both.sources()));
+          List.of(keySpec(flags, index(1), range(0, 1, 0)), numkeysSpec(flags, both.sources()));
       case KeyPositions.FirstAndStored stored -> {
         List<Reply> specs = new ArrayList<>(List.of(keySpec(flags, index(1), range(0, 1, 0))));
-        for (String option : stored.storing()) {
+        for (String option : stored.storeOptions()) {
           Reply begin = map("keyword", option, "startfrom", stored.firstOption());
           specs.add(keySpec(flags, search("keyword", begin), range(0, 1, 0)));
         }
@@ -106,7 +106,7 @@ final class CommandDescriptions {
     };
   }
 
-  private static Reply counted(Reply flags, KeyPositions.Counted keys) {
+  private static Reply numkeysSpec(Reply flags, KeyPositions.Counted keys) {
     return keySpec(
         flags,
         index(keys.index()),
@@ -153,7 +153,7 @@ final class CommandDescriptions {
             command.name().toUpperCase(Locale.ROOT)
                 + " <subcommand> [<arg> [value] [opt] ...]. Subcommands are:"));
     for (CommandSpec subcommand : table.subcommands(command)) {
-      String name = CommandTable.lastName(subcommand).toUpperCase(Locale.ROOT);
+      String name = CommandTable.subcommandName(subcommand).toUpperCase(Locale.ROOT);
       lines.add(Reply.status((name + " " + subcommand.syntax()).trim()));
       lines.add(Reply.status("    " + subcommand.summary()));
     }
@@ -178,7 +178,7 @@ final class CommandDescriptions {
     return Reply.map(items);
   }
 
-  private static Reply statuses(List<String> words) {
-    return Reply.set(words.stream().map(Reply::status).toList());
+  private static Reply simpleStringSet(List<String> strings) {
+    return Reply.set(strings.stream().map(Reply::status).toList());
   }
 }

@@ -75,7 +75,7 @@ public enum CommandFlag implements CommandTrait {
   CHANGES_CONNECTION;
 
   /** Returns whether Redis has this flag too. */
-  boolean isOfRedis() {
+  boolean existsInRedis() {
     return compareTo(NO_MULTI) <= 0;
   }
 }

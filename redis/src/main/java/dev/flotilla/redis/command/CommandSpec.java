@@ -58,7 +58,7 @@ public record CommandSpec(
     for (CommandTrait trait : traits) {
       switch (trait) {
         case CommandFlag flag -> flags.add(flag);
-        case SessionAction own -> action = own;
+        case SessionAction sessionAction -> action = sessionAction;
         case CommandTrait.Notifies event -> notifies = event;
         case PlainSet.Form form -> plainSet = form;
         case CommandTrait.Level needed -> level = needed.number();
@@ -72,9 +72,9 @@ public record CommandSpec(
     if (flags.contains(CommandFlag.WRITE) && !flags.contains(CommandFlag.DENYOOM)) {
       flags.add(CommandFlag.MAKES_ROOM);
     }
-    String[] words = usage.split(" ", 2);
-    String name = words[0].toLowerCase(Locale.ROOT);
-    String syntax = words.length > 1 ? words[1] : "";
+    String[] nameAndSyntax = usage.split(" ", 2);
+    String name = nameAndSyntax[0].toLowerCase(Locale.ROOT);
+    String syntax = nameAndSyntax.length > 1 ? nameAndSyntax[1] : "";
     return new CommandSpec(
         name,
         syntax,
@@ -104,7 +104,7 @@ public record CommandSpec(
    * Returns whether the read cache can serve the command. Such a command only reads the keys in its
    * arguments, and neither waits nor changes the connection's state.
    */
-  public boolean suitsCache() {
+  public boolean isCacheable() {
     return has(CommandFlag.READONLY)
         && handler != null
         && action == SessionAction.NONE
@@ -118,10 +118,10 @@ public record CommandSpec(
    * Returns whether the names include this command or its parent command (CLIENT for CLIENT LIST),
    * ignoring case.
    */
-  public boolean isAmong(List<ByteString> names) {
+  public boolean matchesAnyName(List<ByteString> names) {
     String container = name.split("\\|", 2)[0];
     return names.stream()
-        .anyMatch(word -> Arguments.is(word, name) || Arguments.is(word, container));
+        .anyMatch(candidate -> Arguments.is(candidate, name) || Arguments.is(candidate, container));
   }
 
   public boolean has(CommandFlag flag) {
@@ -129,8 +129,8 @@ public record CommandSpec(
   }
 
   /** Returns whether the argument count, which includes the command name, satisfies the arity. */
-  public boolean accepts(int arguments) {
-    return arity < 0 ? arguments >= -arity : arguments == arity;
+  public boolean accepts(int argumentCount) {
+    return arity < 0 ? argumentCount >= -arity : argumentCount == arity;
   }
 
   /**

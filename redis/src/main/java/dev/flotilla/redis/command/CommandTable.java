@@ -15,12 +15,12 @@ import org.jspecify.annotations.Nullable;
  * An immutable registry of all Redis commands and subcommands, looked up by case-insensitive name.
  */
 public final class CommandTable {
-  private static final int SLOTS = 1024;
+  private static final int BUCKETS = 1024;
 
   private record Row(CommandSpec command, List<CommandSpec> subcommands) {}
 
   /** A hash table with open addressing, so that a case-insensitive lookup allocates nothing. */
-  private final @Nullable Row[] rows = new Row[SLOTS];
+  private final @Nullable Row[] rows = new Row[BUCKETS];
 
   private final List<CommandSpec> commands = new ArrayList<>();
 
@@ -35,7 +35,7 @@ public final class CommandTable {
    * arity is not checked.
    */
   public @Nullable CommandSpec find(List<ByteString> arguments) {
-    Row row = rows[slot(arguments.getFirst())];
+    Row row = rows[findBucket(arguments.getFirst())];
     if (row == null) {
       return null;
     }
@@ -43,7 +43,7 @@ public final class CommandTable {
       return row.command;
     }
     for (CommandSpec subcommand : row.subcommands) {
-      if (Arguments.is(arguments.get(1), lastName(subcommand))) {
+      if (Arguments.is(arguments.get(1), subcommandName(subcommand))) {
         return subcommand;
       }
     }
@@ -54,12 +54,12 @@ public final class CommandTable {
    * Returns Redis's error reply for an invalid call: an unknown command, an unknown subcommand, or
    * a wrong number of arguments.
    */
-  public Reply refusal(List<ByteString> arguments) {
+  public Reply invalidCallError(List<ByteString> arguments) {
     CommandSpec command = find(arguments);
     if (command != null) {
       return Errors.arity(command.name()).reply();
     }
-    Row row = rows[slot(arguments.getFirst())];
+    Row row = rows[findBucket(arguments.getFirst())];
     return row == null
         ? Errors.unknownCommand(arguments)
         : Errors.unknownSubcommand(row.command.name(), arguments.get(1)).reply();
@@ -72,7 +72,7 @@ public final class CommandTable {
 
   /** Returns the subcommands of a command such as CLIENT, sorted by name. */
   public List<CommandSpec> subcommands(CommandSpec command) {
-    Row row = rows[slot(ByteString.copyFromUtf8(command.name()))];
+    Row row = rows[findBucket(ByteString.copyFromUtf8(command.name()))];
     return row == null ? List.of() : row.subcommands;
   }
 
@@ -86,7 +86,7 @@ public final class CommandTable {
     return all;
   }
 
-  static String lastName(CommandSpec command) {
+  static String subcommandName(CommandSpec command) {
     return command.name().substring(command.name().indexOf('|') + 1);
   }
 
@@ -94,16 +94,16 @@ public final class CommandTable {
    * Returns the index of the bucket that contains the name, or of the empty bucket where the name
    * would be inserted.
    */
-  private int slot(ByteString name) {
+  private int findBucket(ByteString name) {
     int hash = 0;
     for (int i = Math.min(name.size(), 32) - 1; i >= 0; i--) {
       hash = hash * 31 + Arguments.upperCase(name.byteAt(i));
     }
-    int slot = hash & (SLOTS - 1);
-    while (rows[slot] instanceof Row row && !Arguments.is(name, row.command.name())) {
-      slot = (slot + 1) & (SLOTS - 1);
+    int bucket = hash & (BUCKETS - 1);
+    while (rows[bucket] instanceof Row row && !Arguments.is(name, row.command.name())) {
+      bucket = (bucket + 1) & (BUCKETS - 1);
     }
-    return slot;
+    return bucket;
   }
 
   /** Collects command definitions and builds the table. */
@@ -172,7 +172,7 @@ public final class CommandTable {
       for (CommandSpec command : added.values()) {
         String name = command.name();
         if (name.indexOf('|') < 0) {
-          table.rows[table.slot(ByteString.copyFromUtf8(name))] =
+          table.rows[table.findBucket(ByteString.copyFromUtf8(name))] =
               new Row(command, subcommandsOf(name));
           table.commands.add(command);
         } else if (!added.containsKey(name.substring(0, name.indexOf('|')))) {

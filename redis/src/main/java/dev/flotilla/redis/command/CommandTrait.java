@@ -31,7 +31,7 @@ public sealed interface CommandTrait
   /**
    * The keyspace notification that is sent for each key that the command changes. The events {@code
    * new} and {@code del} are generated automatically, and the handler {@linkplain
-   * CommandContext#report reports} events that depend on what it does.
+   * CommandContext#notifyKeyEvent reports} events that depend on what it does.
    *
    * @param always whether the event is also sent if the command's first key exists and is left
    *     unchanged

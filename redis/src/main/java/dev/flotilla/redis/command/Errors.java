@@ -17,7 +17,7 @@ public final class Errors {
   public static final String NOT_FINITE = "ERR increment would produce NaN or Infinity";
 
   /** The maximum number of bytes of client input that an error message quotes. */
-  private static final int MAX_QUOTED = 128;
+  private static final int MAX_QUOTED_BYTES = 128;
 
   private Errors() {}
 
@@ -45,7 +45,8 @@ public final class Errors {
   /** Returns an error that quotes the beginning of an argument, which need not be valid UTF-8. */
   public static CommandError quoting(String before, ByteString argument, String after) {
     return new CommandError(
-        new Reply.Failure(text(before).concat(quoted(argument, MAX_QUOTED)).concat(text(after))));
+        new Reply.Failure(
+            text(before).concat(truncate(argument, MAX_QUOTED_BYTES)).concat(text(after))));
   }
 
   /** Returns the error for a known subcommand whose arguments match none of its forms. */
@@ -65,19 +66,19 @@ public final class Errors {
 
   static Reply unknownCommand(List<ByteString> arguments) {
     ByteString listed = ByteString.EMPTY;
-    for (int i = 1; i < arguments.size() && listed.size() < MAX_QUOTED; i++) {
-      ByteString argument = quoted(arguments.get(i), MAX_QUOTED - listed.size());
+    for (int i = 1; i < arguments.size() && listed.size() < MAX_QUOTED_BYTES; i++) {
+      ByteString argument = truncate(arguments.get(i), MAX_QUOTED_BYTES - listed.size());
       listed = listed.concat(text("'")).concat(argument).concat(text("' "));
     }
     return new Reply.Failure(
         text("ERR unknown command '")
-            .concat(quoted(arguments.getFirst(), MAX_QUOTED))
+            .concat(truncate(arguments.getFirst(), MAX_QUOTED_BYTES))
             .concat(text("', with args beginning with: "))
             .concat(listed));
   }
 
   /** Truncates the argument at the limit or, as Redis does, at its first zero byte. */
-  private static ByteString quoted(ByteString argument, int limit) {
+  private static ByteString truncate(ByteString argument, int limit) {
     int end = 0;
     while (end < Math.min(argument.size(), limit) && argument.byteAt(end) != 0) {
       end++;

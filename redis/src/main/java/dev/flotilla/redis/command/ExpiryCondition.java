@@ -15,12 +15,12 @@ public enum ExpiryCondition {
    * Returns whether this condition allows the expiry time to be changed. A {@code current} time of
    * 0 means no expiry, and compares as later than any other time.
    */
-  public boolean holds(long current, long wanted) {
+  public boolean isSatisfied(long current, long requested) {
     return switch (this) {
       case NX -> current == 0;
       case XX -> current != 0;
-      case GT -> current != 0 && wanted > current;
-      case LT -> current == 0 || wanted < current;
+      case GT -> current != 0 && requested > current;
+      case LT -> current == 0 || requested < current;
     };
   }
 }

@@ -123,7 +123,7 @@ final class Introspection {
 
   private Reply info(List<ByteString> names) {
     List<Reply> replies = new ArrayList<>();
-    for (CommandSpec command : named(names)) {
+    for (CommandSpec command : findCommands(names)) {
       replies.add(command == null ? Reply.NULL : CommandDescriptions.info(table, command));
     }
     return Reply.array(replies);
@@ -131,7 +131,7 @@ final class Introspection {
 
   private Reply docs(List<ByteString> names) {
     List<Reply> replies = new ArrayList<>();
-    for (CommandSpec command : named(names)) {
+    for (CommandSpec command : findCommands(names)) {
       if (command != null) {
         CommandDescriptions.put(replies, command.name(), CommandDescriptions.docs(table, command));
       }
@@ -143,20 +143,20 @@ final class Introspection {
    * Returns the command for each name, with null for an unknown name. Returns all top-level
    * commands if no names are given.
    */
-  private List<@Nullable CommandSpec> named(List<ByteString> names) {
+  private List<@Nullable CommandSpec> findCommands(List<ByteString> names) {
     if (names.isEmpty()) {
       return new ArrayList<@Nullable CommandSpec>(table.commands());
     }
     List<CommandSpec> all = table.all();
-    List<@Nullable CommandSpec> named = new ArrayList<>();
+    List<@Nullable CommandSpec> found = new ArrayList<>();
     for (ByteString name : names) {
-      named.add(
+      found.add(
           all.stream()
               .filter(command -> Arguments.is(name, command.name()))
               .findAny()
               .orElse(null));
     }
-    return named;
+    return found;
   }
 
   private Reply list(List<ByteString> arguments) {
@@ -186,19 +186,19 @@ final class Introspection {
   }
 
   private Reply keys(List<ByteString> arguments, boolean withFlags) {
-    List<ByteString> line = arguments.subList(2, arguments.size());
-    CommandSpec command = table.find(line);
+    List<ByteString> commandLine = arguments.subList(2, arguments.size());
+    CommandSpec command = table.find(commandLine);
     if (command == null) {
       throw new CommandError("ERR Invalid command specified");
     }
     if (command.keyPositions().equals(KeyPositions.NONE)
-        || command.keyPositions() instanceof KeyPositions.OfChannels) {
+        || command.keyPositions() instanceof KeyPositions.ShardedChannels) {
       throw new CommandError("ERR The command has no key arguments");
     }
-    if (!command.accepts(line.size())) {
+    if (!command.accepts(commandLine.size())) {
       throw new CommandError("ERR Invalid number of arguments specified for command");
     }
-    List<ByteString> keys = command.keys(line);
+    List<ByteString> keys = command.keys(commandLine);
     if (keys.isEmpty() && !command.has(CommandFlag.RUNS_SCRIPT)) {
       throw new CommandError("ERR Invalid arguments specified for command");
     }

@@ -50,8 +50,8 @@ public sealed interface KeyPositions {
   /** Keys at fixed positions. A negative {@code last} counts from the end. */
   record Range(int first, int last, int step) implements KeyPositions {
     /** Returns the number of keys in a call with the given number of arguments. */
-    public int count(int arguments) {
-      int end = Math.min(last < 0 ? arguments + last + 1 : last + 1, arguments);
+    public int count(int argumentCount) {
+      int end = Math.min(last < 0 ? argumentCount + last + 1 : last + 1, argumentCount);
       return step == 0 || end <= first ? 0 : Math.ceilDiv(end - first, step);
     }
 
@@ -108,20 +108,21 @@ public sealed interface KeyPositions {
    * several destinations are given, the last one is used.
    *
    * @param firstOption the index of the first option
-   * @param storing the options that are followed by a destination key
-   * @param values returns the number of values that follow any other option
+   * @param storeOptions the options that are followed by a destination key
+   * @param valueCount returns the number of values that follow any other option
    */
-  record FirstAndStored(int firstOption, List<String> storing, ToIntFunction<String> values)
+  record FirstAndStored(
+      int firstOption, List<String> storeOptions, ToIntFunction<String> valueCount)
       implements KeyPositions {
     @Override
     public List<ByteString> keys(List<ByteString> arguments) {
       List<ByteString> keys = FIRST.keys(arguments);
       for (int i = firstOption; i < arguments.size() - 1; i++) {
         String option = Arguments.keyword(arguments.get(i));
-        if (storing.contains(option)) {
+        if (storeOptions.contains(option)) {
           keys = List.of(arguments.get(1), arguments.get(++i));
         } else {
-          i += values.applyAsInt(option);
+          i += valueCount.applyAsInt(option);
         }
       }
       return keys;
@@ -135,9 +136,9 @@ public sealed interface KeyPositions {
   /**
    * Keys that make up the first half of the arguments after the STREAMS keyword.
    *
-   * @param earliest the lowest index at which the keyword can appear
+   * @param minKeywordIndex the lowest index at which the keyword can appear
    */
-  record Streams(int earliest) implements KeyPositions {
+  record Streams(int minKeywordIndex) implements KeyPositions {
     @Override
     public List<ByteString> keys(List<ByteString> arguments) {
       for (int i = 1; i < arguments.size(); i++) {
@@ -155,7 +156,7 @@ public sealed interface KeyPositions {
    * The positions of sharded Pub/Sub channels. Redis reports them as key positions, although
    * channels are not keys.
    */
-  record OfChannels(Range channels) implements KeyPositions {
+  record ShardedChannels(Range channels) implements KeyPositions {
     @Override
     public List<ByteString> keys(List<ByteString> arguments) {
       return List.of();

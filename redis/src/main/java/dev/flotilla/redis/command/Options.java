@@ -64,16 +64,16 @@ public final class Options {
    * Consumes the next argument if it equals the keyword, ignoring case, and returns whether it
    * matched.
    */
-  public boolean take(String word) {
-    return take(word, 0);
+  public boolean take(String keyword) {
+    return take(keyword, 0);
   }
 
   /**
    * Consumes the next argument if it equals the keyword and at least {@code values} arguments
    * follow, and returns whether it matched.
    */
-  public boolean take(String word, int values) {
-    boolean found = remaining() > values && Arguments.is(arguments.get(position), word);
+  public boolean take(String keyword, int values) {
+    boolean found = remaining() > values && Arguments.is(arguments.get(position), keyword);
     position += found ? 1 : 0;
     return found;
   }
@@ -92,8 +92,8 @@ public final class Options {
   }
 
   /** Consumes the given keyword, or throws a syntax error if the next argument is anything else. */
-  public Options expect(String word) {
-    if (!take(word)) {
+  public Options expect(String keyword) {
+    if (!take(keyword)) {
       throw Errors.syntax();
     }
     return this;
@@ -128,7 +128,7 @@ public final class Options {
   }
 
   /** Throws a syntax error if any arguments remain. */
-  public void end() {
+  public void expectEnd() {
     if (hasNext()) {
       throw Errors.syntax();
     }

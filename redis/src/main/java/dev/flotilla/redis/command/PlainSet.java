@@ -16,7 +16,7 @@ public record PlainSet(ByteString value, long ttlMillis) {
    * A bound far below any overflow. Larger TTLs take the command's regular handler, which reports
    * overflow errors.
    */
-  private static final long MAX_TTL = 1L << 40;
+  private static final long MAX_TTL_MILLIS = 1L << 40;
 
   /** The positions of the value and the TTL in a command's arguments. */
   public enum Form implements CommandTrait {
@@ -38,14 +38,14 @@ public record PlainSet(ByteString value, long ttlMillis) {
     }
     PlainSet set =
         switch (form) {
-          case WITH_OPTIONS -> ofSet(arguments);
-          case SECONDS_FIRST -> expiring(arguments.get(3), arguments.get(2), 1000);
-          case MILLISECONDS_FIRST -> expiring(arguments.get(3), arguments.get(2), 1);
+          case WITH_OPTIONS -> parseSet(arguments);
+          case SECONDS_FIRST -> parseWithTtl(arguments.get(3), arguments.get(2), 1000);
+          case MILLISECONDS_FIRST -> parseWithTtl(arguments.get(3), arguments.get(2), 1);
         };
     return set == null || set.value.size() > maxValueBytes ? null : set;
   }
 
-  private static @Nullable PlainSet ofSet(List<ByteString> arguments) {
+  private static @Nullable PlainSet parseSet(List<ByteString> arguments) {
     if (arguments.size() == 3) {
       return new PlainSet(arguments.get(2), 0);
     }
@@ -53,16 +53,17 @@ public record PlainSet(ByteString value, long ttlMillis) {
       return null;
     }
     if (Arguments.is(arguments.get(3), "EX")) {
-      return expiring(arguments.get(2), arguments.get(4), 1000);
+      return parseWithTtl(arguments.get(2), arguments.get(4), 1000);
     }
     return Arguments.is(arguments.get(3), "PX")
-        ? expiring(arguments.get(2), arguments.get(4), 1)
+        ? parseWithTtl(arguments.get(2), arguments.get(4), 1)
         : null;
   }
 
-  private static @Nullable PlainSet expiring(ByteString value, ByteString ttl, long unitMillis) {
+  private static @Nullable PlainSet parseWithTtl(
+      ByteString value, ByteString ttl, long unitMillis) {
     long units = Integers.parse(ttl).orElse(0);
-    return units < 1 || units > MAX_TTL / unitMillis
+    return units < 1 || units > MAX_TTL_MILLIS / unitMillis
         ? null
         : new PlainSet(value, units * unitMillis);
   }

@@ -23,7 +23,7 @@ public final class Pops {
    *
    * @param fromEnd whether the direction is RIGHT or MAX
    */
-  public record Several(List<ByteString> keys, boolean fromEnd, long count) {
+  public record MultiPop(List<ByteString> keys, boolean fromEnd, long count) {
     /**
      * Parses the keys, the direction and the optional COUNT.
      *
@@ -31,7 +31,7 @@ public final class Pops {
      * @param start the keyword for the start of the collection, such as LEFT
      * @param end the keyword for the end of the collection, such as RIGHT
      */
-    public static Several parse(List<ByteString> arguments, int index, String start, String end) {
+    public static MultiPop parse(List<ByteString> arguments, int index, String start, String end) {
       Options options = new Options(arguments, index);
       List<ByteString> keys =
           options.next(options.integer(1, Long.MAX_VALUE, "ERR numkeys should be greater than 0"));
@@ -40,8 +40,8 @@ public final class Pops {
           options.take("COUNT")
               ? options.integer(1, Long.MAX_VALUE, "ERR count should be greater than 0")
               : 1;
-      options.end();
-      return new Several(keys, fromEnd, count);
+      options.expectEnd();
+      return new MultiPop(keys, fromEnd, count);
     }
   }
 
@@ -82,7 +82,7 @@ public final class Pops {
   /**
    * Parses a timeout in seconds, and returns it in milliseconds, rounded up. Zero means no timeout.
    */
-  public static long timeoutOfSeconds(ByteString argument) {
+  public static long parseTimeoutSeconds(ByteString argument) {
     String error = "ERR timeout is not a float or out of range";
     Arguments.longDouble(argument, error);
     double millis = Math.ceil(Floats.parseBound(argument).orElseThrow() * 1000);
@@ -96,7 +96,7 @@ public final class Pops {
   }
 
   /** Parses a timeout in milliseconds. Zero means no timeout. */
-  public static long timeoutOfMillis(ByteString argument) {
+  public static long parseTimeoutMillis(ByteString argument) {
     long millis = Arguments.integer(argument, "ERR timeout is not an integer or out of range");
     if (millis < 0) {
       throw new CommandError(NEGATIVE_TIMEOUT);

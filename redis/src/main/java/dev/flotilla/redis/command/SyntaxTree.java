@@ -14,7 +14,8 @@ import java.util.stream.Collectors;
  * of COMMAND DOCS, which redis-cli uses for its hints.
  */
 final class SyntaxTree {
-  private static final List<String> KEYS = List.of("key", "newkey", "source", "destination");
+  private static final List<String> KEY_ARGUMENT_NAMES =
+      List.of("key", "newkey", "source", "destination");
 
   private record Node(
       String name, String type, List<Node> children, boolean optional, boolean multiple) {
@@ -41,7 +42,7 @@ final class SyntaxTree {
       return Reply.map(fields);
     }
 
-    Node with(boolean isOptional, boolean isMultiple) {
+    Node withFlags(boolean isOptional, boolean isMultiple) {
       return new Node(name, type, children, optional || isOptional, multiple || isMultiple);
     }
   }
@@ -55,7 +56,7 @@ final class SyntaxTree {
   /** Returns the argument descriptions for a syntax string, which must not be empty. */
   static Reply arguments(String syntax) {
     SyntaxTree tree = new SyntaxTree(syntax);
-    Node all = tree.choice();
+    Node all = tree.parseChoice();
     if (!tree.tokens.isEmpty()) {
       throw new IllegalArgumentException("this is no syntax of a command: " + syntax);
     }
@@ -67,25 +68,25 @@ final class SyntaxTree {
     return Reply.array(nodes.stream().map(Node::reply).toList());
   }
 
-  private Node choice() {
+  private Node parseChoice() {
     List<Node> choices = new ArrayList<>();
     do {
-      choices.add(sequence());
+      choices.add(parseSequence());
     } while (take("|"));
-    return group("oneof", choices).with(false, take("..."));
+    return group("oneof", choices).withFlags(false, take("..."));
   }
 
-  private Node sequence() {
+  private Node parseSequence() {
     List<Node> nodes = new ArrayList<>();
     while (!tokens.isEmpty() && !List.of("|", "]", ")", "...").contains(tokens.getFirst())) {
       if (take("[")) {
-        addOptional(nodes, choice());
+        addOptional(nodes, parseChoice());
         take("]");
       } else if (take("(")) {
-        nodes.add(choice());
+        nodes.add(parseChoice());
         take(")");
       } else {
-        nodes.add(word(tokens.removeFirst()));
+        nodes.add(leaf(tokens.removeFirst()));
       }
     }
     return group("block", nodes);
@@ -105,13 +106,13 @@ final class SyntaxTree {
       before.clear();
       nodes.add(inner);
     } else {
-      nodes.add(inner.with(true, false));
+      nodes.add(inner.withFlags(true, false));
     }
   }
 
-  private static Node word(String word) {
+  private static Node leaf(String word) {
     boolean literal = word.equals(word.toUpperCase(Locale.ROOT));
-    String type = literal ? "pure-token" : KEYS.contains(word) ? "key" : "string";
+    String type = literal ? "pure-token" : KEY_ARGUMENT_NAMES.contains(word) ? "key" : "string";
     return new Node(word, type, List.of(), false, false);
   }
 

@@ -12,12 +12,12 @@ public enum TimeScale {
   UNIX_SECONDS(1000, false),
   UNIX_MILLIS(1, false);
 
-  public final long unit;
+  public final long unitMillis;
 
   private final boolean relative;
 
-  TimeScale(long unit, boolean relative) {
-    this.unit = unit;
+  TimeScale(long unitMillis, boolean relative) {
+    this.unitMillis = unitMillis;
     this.relative = relative;
   }
 

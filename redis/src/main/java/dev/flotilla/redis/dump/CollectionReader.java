@@ -9,7 +9,7 @@ import dev.flotilla.redis.tree.CollectionHeader;
 import dev.flotilla.redis.tree.StoredCollection;
 import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.KeyType;
-import dev.flotilla.redis.view.TreeForm.Order;
+import dev.flotilla.redis.view.TreeSchema.Order;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -24,35 +24,35 @@ import org.jspecify.annotations.Nullable;
  */
 public final class CollectionReader {
   private final ByteString key;
-  private final Item first;
+  private final Item initialItem;
   private final long revision;
   private final RemoteKey view;
-  private final List<Element> unread = new ArrayList<>();
+  private final List<Element> buffered = new ArrayList<>();
   private final @Nullable CollectionHeader header;
   private final long groups;
 
-  private @Nullable Supplier<Step> rest;
-  private boolean begun;
+  private @Nullable Supplier<Step> nextStep;
+  private boolean started;
   private boolean shifted;
   private boolean replaced;
 
   private CollectionReader(
-      Function<KvRequest, KvAnswer> cluster, ByteString key, Item first, long revision) {
+      Function<KvRequest, KvAnswer> cluster, ByteString key, Item initialItem, long revision) {
     this.key = key;
-    this.first = first;
+    this.initialItem = initialItem;
     this.revision = revision;
     this.view =
         new RemoteKey(
             cluster,
             key,
-            first,
+            initialItem,
             () -> {
               throw new IllegalStateException("a reader writes no page");
             });
-    ElementTransfer transfer = ElementTransfer.of(first.type(), view, key);
+    ElementTransfer transfer = ElementTransfer.of(initialItem.type(), view, key);
     this.header = view.run(transfer::header);
     this.groups = view.run(transfer::groups);
-    this.rest = view.run(transfer::begin);
+    this.nextStep = view.run(transfer::begin);
   }
 
   /**
@@ -85,7 +85,7 @@ public final class CollectionReader {
   }
 
   public KeyType type() {
-    return first.type();
+    return initialItem.type();
   }
 
   public long revision() {
@@ -94,7 +94,7 @@ public final class CollectionReader {
 
   /** Returns the key's expiry time, or 0 if the key does not expire. */
   public long expiresAtMillis() {
-    return first.expiresAtMillis();
+    return initialItem.expiresAtMillis();
   }
 
   /**
@@ -122,7 +122,7 @@ public final class CollectionReader {
    * consistent snapshot.
    */
   public boolean hasChanged() {
-    return view.newRoots() > 0;
+    return view.rootChanges() > 0;
   }
 
   /**
@@ -138,32 +138,32 @@ public final class CollectionReader {
    * chunk that contains its value.
    */
   public List<Element> next() {
-    while (rest != null && Element.firstPiece(unread) == unread.size()) {
-      int rootsBefore = view.newRoots();
-      Step step = view.run(rest);
-      shifted |= begun && view.newRoots() > rootsBefore && isByPosition();
-      replaced |= view.newRoots() > rootsBefore && !view.run(this::isSameCollection);
-      begun = true;
-      unread.addAll(step.elements());
-      rest = step.rest();
+    while (nextStep != null && Element.firstChunkSize(buffered) == buffered.size()) {
+      int changesBefore = view.rootChanges();
+      Step step = view.run(nextStep);
+      shifted |= started && view.rootChanges() > changesBefore && isOrderedByPosition();
+      replaced |= view.rootChanges() > changesBefore && !view.run(this::isSameCollection);
+      started = true;
+      buffered.addAll(step.elements());
+      nextStep = step.next();
     }
-    List<Element> piece = unread.subList(0, Element.firstPiece(unread));
-    List<Element> taken = List.copyOf(piece);
-    piece.clear();
+    List<Element> chunk = buffered.subList(0, Element.firstChunkSize(buffered));
+    List<Element> taken = List.copyOf(chunk);
+    chunk.clear();
     return taken;
   }
 
   /** Returns whether another chunk follows the one that {@link #next} last returned. */
   public boolean hasMore() {
-    return !unread.isEmpty();
+    return !buffered.isEmpty();
   }
 
   private boolean isSameCollection() {
-    Item now = view.get(key);
-    return now != null && StoredCollection.haveOneOrder(first, now);
+    Item current = view.get(key);
+    return current != null && StoredCollection.haveSameOrder(initialItem, current);
   }
 
-  private boolean isByPosition() {
+  private boolean isOrderedByPosition() {
     return type().trees().getFirst().order() == Order.POSITION;
   }
 }

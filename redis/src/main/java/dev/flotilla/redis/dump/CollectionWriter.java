@@ -27,7 +27,7 @@ import java.util.function.Function;
  */
 public final class CollectionWriter {
   private static final long PLACEHOLDER_TTL_MILLIS = 120_000;
-  private static final int REQUEST_BYTES = 1 << 20;
+  private static final int MAX_REQUEST_BYTES = 1 << 20;
 
   private CollectionWriter() {}
 
@@ -51,19 +51,19 @@ public final class CollectionWriter {
     if (DumpException.cause(answer) instanceof KvAnswer.ConditionFailed) {
       return false;
     }
-    step.setKeepParts(true).setCondition(following(answer));
+    step.setKeepParts(true).setCondition(nextCondition(answer));
     try {
       for (long bytes = 0; parts.hasNext(); ) {
         PartEdit part = parts.next();
-        if (bytes > 0 && bytes + part.getSerializedSize() > REQUEST_BYTES) {
-          step.setCondition(following(send(cluster, step))).clearEdits();
+        if (bytes > 0 && bytes + part.getSerializedSize() > MAX_REQUEST_BYTES) {
+          step.setCondition(nextCondition(send(cluster, step))).clearEdits();
           bytes = 0;
         }
         step.addEdits(part);
         bytes += part.getSerializedSize();
       }
       step.setValue(root.getValue()).clearTtlMillis().setExpiresAtMillis(root.getExpiresAtMillis());
-      var _ = following(send(cluster, step));
+      var _ = nextCondition(send(cluster, step));
       return true;
     } catch (DumpException | UncheckedIOException e) {
       Delete.Builder delete =
@@ -98,7 +98,7 @@ public final class CollectionWriter {
    * Returns the condition for the next request, given the response to the previous one. Throws if
    * the previous request failed.
    */
-  private static Condition following(KvAnswer answer) {
+  private static Condition nextCondition(KvAnswer answer) {
     if (answer instanceof KvAnswer.Committed done) {
       return Conditions.revisionIs(done.results().getFirst().getRevision());
     }

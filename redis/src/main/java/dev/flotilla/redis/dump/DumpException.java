@@ -12,25 +12,25 @@ import org.jspecify.annotations.Nullable;
 public final class DumpException extends RuntimeException {
   private static final long serialVersionUID = 1;
 
-  private final boolean isOfCluster;
+  private final boolean isClusterFailure;
 
   DumpException(String message) {
     super(message);
-    this.isOfCluster = false;
+    this.isClusterFailure = false;
   }
 
   /** Creates an exception from the response to a failed single-operation request. */
   DumpException(KvAnswer answer) {
     super(Refusals.reason(cause(answer)));
-    this.isOfCluster = !isTooLarge(answer);
+    this.isClusterFailure = !isTooLarge(answer);
   }
 
   /**
    * Returns whether the failure is unrelated to this key's content, so that other keys would fail
    * too.
    */
-  public boolean isOfCluster() {
-    return isOfCluster;
+  public boolean isClusterFailure() {
+    return isClusterFailure;
   }
 
   /**

@@ -10,20 +10,20 @@ import java.util.List;
  * imports transfer elements in chunks of bounded size.
  */
 public sealed interface Element {
-  int MAX_IN_PIECE = 1_000;
+  int MAX_CHUNK_ELEMENTS = 1_000;
 
   /** The maximum size of a chunk, unless the chunk consists of a single larger element. */
-  int MAX_PIECE_BYTES = 1 << 20;
+  int MAX_CHUNK_BYTES = 1 << 20;
 
   long bytes();
 
   /** Returns how many elements from the start of the list fit into one chunk. */
-  static int firstPiece(List<Element> elements) {
+  static int firstChunkSize(List<Element> elements) {
     long bytes = 0;
     int count = 0;
-    while (count < Math.min(elements.size(), MAX_IN_PIECE)) {
+    while (count < Math.min(elements.size(), MAX_CHUNK_ELEMENTS)) {
       bytes += elements.get(count).bytes();
-      if (count > 0 && bytes > MAX_PIECE_BYTES) {
+      if (count > 0 && bytes > MAX_CHUNK_BYTES) {
         break;
       }
       count++;
@@ -89,7 +89,7 @@ public sealed interface Element {
    * An element that belongs to a stream's consumer group. Such elements follow the stream's
    * entries, and a group precedes its consumers and pending entries.
    */
-  sealed interface OfGroup extends Element {
+  sealed interface GroupElement extends Element {
     /** Returns the name of the consumer group. */
     ByteString group();
   }
@@ -99,7 +99,7 @@ public sealed interface Element {
    *
    * @param entriesRead the number of entries that the group has read, or -1 if unknown
    */
-  record Group(ByteString group, Id lastId, long entriesRead) implements OfGroup {
+  record Group(ByteString group, Id lastId, long entriesRead) implements GroupElement {
     @Override
     public long bytes() {
       return group.size();
@@ -113,7 +113,7 @@ public sealed interface Element {
    *     was none
    */
   record Consumer(ByteString group, ByteString name, long seenAtMillis, long activeAtMillis)
-      implements OfGroup {
+      implements GroupElement {
     @Override
     public long bytes() {
       return (long) group.size() + name.size();
@@ -126,7 +126,7 @@ public sealed interface Element {
    */
   record Pending(
       ByteString group, Id id, ByteString consumer, long deliveredAtMillis, long deliveries)
-      implements OfGroup {
+      implements GroupElement {
     @Override
     public long bytes() {
       return (long) group.size() + consumer.size();

@@ -26,9 +26,9 @@ interface ElementTransfer {
   /**
    * The result of one read step.
    *
-   * @param rest the step that reads the following elements, or null if there are none
+   * @param next the step that reads the following elements, or null if there are none
    */
-  record Step(List<? extends Element> elements, @Nullable Supplier<Step> rest) {}
+  record Step(List<? extends Element> elements, @Nullable Supplier<Step> next) {}
 
   /** Returns the first step of reading all elements. */
   Supplier<Step> begin();
@@ -60,34 +60,34 @@ interface ElementTransfer {
    */
   static ElementTransfer of(KeyType type, KeyView view, ByteString key) {
     return switch (type) {
-      case STRING -> new OfString(view, key);
-      case LIST -> new OfList(view, key);
+      case STRING -> new StringTransfer(view, key);
+      case LIST -> new ListTransfer(view, key);
       case SET ->
-          new ByHash<>(
+          new ScanTransfer<>(
               () -> TreeMembers.open(view, key),
               TreeMembers::scan,
               Element.Value::new,
               ElementTransfer::value);
       case HASH ->
-          new ByHash<>(
+          new ScanTransfer<>(
               () -> TreeHash.open(view, key),
               TreeHash::scan,
               field -> new Element.Field(field.name(), field.value(), field.expiresAtMillis()),
-              element -> stored((Element.Field) element));
+              element -> toStored((Element.Field) element));
       case ZSET ->
-          new ByHash<>(
+          new ScanTransfer<>(
               () -> TreeZSet.open(view, key),
               TreeZSet::scan,
               scored -> new Element.Scored(scored.member(), scored.score()),
-              element -> stored((Element.Scored) element));
+              element -> toStored((Element.Scored) element));
       case STREAM -> new StreamTransfer(view, key);
       case UNKNOWN -> throw new DumpException("it has a type that this release does not know");
     };
   }
 
   private static <T> void addAll(
-      StoredCollection<T> collection, List<Element> elements, Function<Element, T> stored) {
-    elements.forEach(element -> collection.restore(stored.apply(element)));
+      StoredCollection<T> collection, List<Element> elements, Function<Element, T> toStored) {
+    elements.forEach(element -> collection.restore(toStored.apply(element)));
     collection.save();
   }
 
@@ -95,16 +95,16 @@ interface ElementTransfer {
     return ((Element.Value) element).value();
   }
 
-  private static HashField stored(Element.Field field) {
+  private static HashField toStored(Element.Field field) {
     return new HashField(field.name(), field.value(), field.expiresAtMillis());
   }
 
-  private static TreeZSet.Scored stored(Element.Scored scored) {
+  private static TreeZSet.Scored toStored(Element.Scored scored) {
     return new TreeZSet.Scored(scored.member(), scored.score());
   }
 
   /** Transfers a string as a single element. */
-  record OfString(KeyView view, ByteString key) implements ElementTransfer {
+  record StringTransfer(KeyView view, ByteString key) implements ElementTransfer {
     @Override
     public Supplier<Step> begin() {
       return () -> new Step(page(0, 1).elements(), null);
@@ -126,18 +126,18 @@ interface ElementTransfer {
    * Transfers a list. Reading stops at the list's initial length, so that concurrent writers cannot
    * prolong it indefinitely.
    */
-  record OfList(KeyView view, ByteString key) implements ElementTransfer {
+  record ListTransfer(KeyView view, ByteString key) implements ElementTransfer {
     @Override
     public Supplier<Step> begin() {
       long size = TreeList.open(view, key).size();
       return () -> step(0, size);
     }
 
-    private Step step(long from, long firstSize) {
-      CollectionPage page = page(from, Math.min(firstSize, from + Element.MAX_IN_PIECE));
+    private Step step(long from, long initialSize) {
+      CollectionPage page = page(from, Math.min(initialSize, from + Element.MAX_CHUNK_ELEMENTS));
       long next = from + page.elements().size();
-      boolean more = next < Math.min(firstSize, page.size());
-      return new Step(page.elements(), more ? () -> step(next, firstSize) : null);
+      boolean more = next < Math.min(initialSize, page.size());
+      return new Step(page.elements(), more ? () -> step(next, initialSize) : null);
     }
 
     @Override
@@ -155,8 +155,11 @@ interface ElementTransfer {
    * Transfers a set, a hash or a sorted set. Reading uses a cursor scan in hash order, whose
    * position is unaffected by concurrent writes.
    */
-  record ByHash<T, C extends StoredCollection<T>>(
-      Supplier<C> open, Scan<T, C> scan, Function<T, Element> element, Function<Element, T> stored)
+  record ScanTransfer<T, C extends StoredCollection<T>>(
+      Supplier<C> open,
+      Scan<T, C> scan,
+      Function<T, Element> element,
+      Function<Element, T> toStored)
       implements ElementTransfer {
 
     interface Scan<T, C> {
@@ -169,7 +172,7 @@ interface ElementTransfer {
     }
 
     private Step step(long cursor) {
-      Slice<T> slice = scan.of(open.get(), cursor, Element.MAX_IN_PIECE);
+      Slice<T> slice = scan.of(open.get(), cursor, Element.MAX_CHUNK_ELEMENTS);
       return new Step(
           slice.items().stream().map(element).toList(),
           slice.cursor() == 0 ? null : () -> step(slice.cursor()));
@@ -182,7 +185,7 @@ interface ElementTransfer {
 
     @Override
     public void add(List<Element> elements, @Nullable CollectionHeader header) {
-      addAll(open.get(), elements, stored);
+      addAll(open.get(), elements, toStored);
     }
   }
 }

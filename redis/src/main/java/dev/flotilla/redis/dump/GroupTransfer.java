@@ -20,28 +20,28 @@ import org.jspecify.annotations.Nullable;
  * group's last delivered ID is read before its pending entries. If consumers are active during an
  * export, the copy may therefore redeliver an entry, but never loses one.
  *
- * @param first the stream's header at the start of the read
+ * @param initialHeader the stream's header at the start of the read
  */
-record GroupTransfer(KeyView view, ByteString key, StreamHeader first) {
+record GroupTransfer(KeyView view, ByteString key, StreamHeader initialHeader) {
   /**
    * Reads the next consumer group. The returned step continues with that group's consumers and
    * pending entries, and then with the remaining groups.
    *
    * @param after the name of the previous group, or null to start with the first
    */
-  Step groups(@Nullable ByteString after) {
+  Step readNextGroup(@Nullable ByteString after) {
     TreeStream stream = TreeStream.open(view, key);
     Group group = stream.groups().after(after);
     if (group == null) {
       return new Step(List.of(), null);
     }
     Id last = stream.groups().pending(group).last();
-    Id end = last == null ? Id.MIN : isNewer(last, stream) ? first.lastId() : last;
+    Id end = last == null ? Id.MIN : isNewer(last, stream) ? initialHeader.lastId() : last;
     Element element =
         isNewer(group.lastId(), stream)
-            ? new Element.Group(group.name(), first.lastId(), first.entriesAdded())
+            ? new Element.Group(group.name(), initialHeader.lastId(), initialHeader.entriesAdded())
             : new Element.Group(group.name(), group.lastId(), group.entriesRead());
-    return new Step(List.of(element), () -> consumers(group, null, end));
+    return new Step(List.of(element), () -> readConsumers(group, null, end));
   }
 
   /**
@@ -49,15 +49,15 @@ record GroupTransfer(KeyView view, ByteString key, StreamHeader first) {
    * copy.
    */
   private boolean isNewer(Id id, TreeStream stream) {
-    return id.compareTo(first.lastId()) > 0
+    return id.compareTo(initialHeader.lastId()) > 0
         && id.compareTo(StreamHeader.decode(stream.header()).lastId()) <= 0;
   }
 
-  private Step consumers(Group group, @Nullable ByteString after, Id end) {
+  private Step readConsumers(Group group, @Nullable ByteString after, Id end) {
     StreamGroups groups = TreeStream.open(view, key).groups();
     List<Consumer> found =
         stillExists(groups, group)
-            ? groups.consumers(group).after(after, Element.MAX_IN_PIECE)
+            ? groups.consumers(group).after(after, Element.MAX_CHUNK_ELEMENTS)
             : List.of();
     List<Element> elements = new ArrayList<>();
     for (Consumer each : found) {
@@ -67,16 +67,16 @@ record GroupTransfer(KeyView view, ByteString key, StreamHeader first) {
     }
     return new Step(
         elements,
-        found.size() == Element.MAX_IN_PIECE
-            ? () -> consumers(group, found.getLast().name(), end)
-            : () -> pending(group, Id.MIN, end));
+        found.size() == Element.MAX_CHUNK_ELEMENTS
+            ? () -> readConsumers(group, found.getLast().name(), end)
+            : () -> readPending(group, Id.MIN, end));
   }
 
-  private Step pending(Group group, Id from, Id end) {
+  private Step readPending(Group group, Id from, Id end) {
     StreamGroups groups = TreeStream.open(view, key).groups();
     List<Pending> found =
         stillExists(groups, group)
-            ? groups.pending(group).between(from, end, Element.MAX_IN_PIECE)
+            ? groups.pending(group).between(from, end, Element.MAX_CHUNK_ELEMENTS)
             : List.of();
     GroupConsumers consumers = groups.consumers(group);
     List<Element> elements = new ArrayList<>();
@@ -91,23 +91,23 @@ record GroupTransfer(KeyView view, ByteString key, StreamHeader first) {
     }
     return new Step(
         elements,
-        found.size() == Element.MAX_IN_PIECE && !found.getLast().id().equals(end)
-            ? () -> pending(group, found.getLast().id().next(), end)
-            : () -> groups(group.name()));
+        found.size() == Element.MAX_CHUNK_ELEMENTS && !found.getLast().id().equals(end)
+            ? () -> readPending(group, found.getLast().id().next(), end)
+            : () -> readNextGroup(group.name()));
   }
 
   private static boolean stillExists(StreamGroups groups, Group group) {
-    Group now = groups.find(group.name());
-    return now != null && now.number() == group.number();
+    Group current = groups.find(group.name());
+    return current != null && current.number() == group.number();
   }
 
   /**
    * Adds a group, a consumer or a pending entry to the stream. If a B+tree page is not loaded yet,
    * validation is skipped and the method continues, to discover the other pages that it needs.
    */
-  static void add(TreeStream stream, Element.OfGroup element) {
+  static void add(TreeStream stream, Element.GroupElement element) {
     StreamGroups groups = stream.groups();
-    Group group = groups.find(checked(element.group()));
+    Group group = groups.find(checkNameLength(element.group()));
     if (element instanceof Element.Group given) {
       require(group == null, stream, "a group comes twice");
       require(given.entriesRead() >= StreamGroups.UNKNOWN, stream, "a count is negative");
@@ -117,11 +117,11 @@ record GroupTransfer(KeyView view, ByteString key, StreamHeader first) {
     } else if (element instanceof Element.Consumer given) {
       GroupConsumers consumers = groups.consumers(group);
       consumers.update(
-          consumer(consumers, given.name(), given.seenAtMillis())
+          findOrCreateConsumer(consumers, given.name(), given.seenAtMillis())
               .withTimes(given.seenAtMillis(), given.activeAtMillis()));
     } else if (element instanceof Element.Pending given) {
       long time = given.deliveredAtMillis();
-      Consumer owner = consumer(groups.consumers(group), given.consumer(), time);
+      Consumer owner = findOrCreateConsumer(groups.consumers(group), given.consumer(), time);
       require(
           groups
               .pending(group)
@@ -131,12 +131,13 @@ record GroupTransfer(KeyView view, ByteString key, StreamHeader first) {
     }
   }
 
-  private static Consumer consumer(GroupConsumers consumers, ByteString name, long seenAtMillis) {
-    Consumer known = consumers.find(checked(name));
+  private static Consumer findOrCreateConsumer(
+      GroupConsumers consumers, ByteString name, long seenAtMillis) {
+    Consumer known = consumers.find(checkNameLength(name));
     return known == null ? consumers.create(name, seenAtMillis) : known;
   }
 
-  private static ByteString checked(ByteString name) {
+  private static ByteString checkNameLength(ByteString name) {
     if (name.size() > StreamGroups.MAX_NAME_BYTES) {
       throw new DumpException(
           "the name of a group or a consumer has more than %d bytes"
@@ -145,8 +146,8 @@ record GroupTransfer(KeyView view, ByteString key, StreamHeader first) {
     return name;
   }
 
-  private static void require(boolean holds, TreeStream stream, String problem) {
-    if (!holds && !stream.incomplete()) {
+  private static void require(boolean condition, TreeStream stream, String problem) {
+    if (!condition && !stream.incomplete()) {
       throw new DumpException(problem);
     }
   }

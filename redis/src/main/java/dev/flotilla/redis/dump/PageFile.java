@@ -22,9 +22,9 @@ final class PageFile implements AutoCloseable {
    * The minimum file space allocated per page, so that a growing page can usually be rewritten in
    * place.
    */
-  private static final int MIN_SLOT_BYTES = 2_100;
+  private static final int MIN_ALLOCATION_BYTES = 2_100;
 
-  private final Supplier<SeekableByteChannel> files;
+  private final Supplier<SeekableByteChannel> tempFileFactory;
   private final long maxMemoryBytes;
   private final List<ByteString> inMemory = new ArrayList<>();
   private long[] offsets = {};
@@ -34,8 +34,8 @@ final class PageFile implements AutoCloseable {
   private long bytes;
   private int end;
 
-  PageFile(Supplier<SeekableByteChannel> files, long maxMemoryBytes) {
-    this.files = files;
+  PageFile(Supplier<SeekableByteChannel> tempFileFactory, long maxMemoryBytes) {
+    this.tempFileFactory = tempFileFactory;
     this.maxMemoryBytes = maxMemoryBytes;
   }
 
@@ -55,9 +55,9 @@ final class PageFile implements AutoCloseable {
       lengths = Arrays.copyOf(lengths, 2 * end);
       offsets = Arrays.copyOf(offsets, 2 * end);
     }
-    int before = lengths[number];
+    int oldLength = lengths[number];
     lengths[number] = page.size();
-    bytes += page.size() - before;
+    bytes += page.size() - oldLength;
     while (file == null && bytes <= maxMemoryBytes && inMemory.size() <= number) {
       inMemory.add(ByteString.EMPTY);
     }
@@ -65,14 +65,14 @@ final class PageFile implements AutoCloseable {
       inMemory.set(number, page);
       return;
     }
-    if (before == 0 || page.size() > Math.max(before, MIN_SLOT_BYTES)) {
+    if (oldLength == 0 || page.size() > Math.max(oldLength, MIN_ALLOCATION_BYTES)) {
       offsets[number] = fileBytes;
-      fileBytes += Math.max(page.size(), MIN_SLOT_BYTES);
+      fileBytes += Math.max(page.size(), MIN_ALLOCATION_BYTES);
     }
     try {
-      SeekableByteChannel slot = seek(number);
+      SeekableByteChannel channel = seek(number);
       for (ByteBuffer rest = page.asReadOnlyByteBuffer(); rest.hasRemaining(); ) {
-        slot.write(rest);
+        channel.write(rest);
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -86,9 +86,9 @@ final class PageFile implements AutoCloseable {
     }
     ByteBuffer page = ByteBuffer.allocate(lengths[number]);
     try {
-      SeekableByteChannel slot = seek(number);
+      SeekableByteChannel channel = seek(number);
       while (page.hasRemaining()) {
-        if (slot.read(page) < 0) {
+        if (channel.read(page) < 0) {
           throw new EOFException();
         }
       }
@@ -100,7 +100,7 @@ final class PageFile implements AutoCloseable {
 
   private SeekableByteChannel seek(int number) throws IOException {
     if (file == null) {
-      file = files.get();
+      file = tempFileFactory.get();
     }
     return file.position(offsets[number]);
   }

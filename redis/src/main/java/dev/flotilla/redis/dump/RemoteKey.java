@@ -38,15 +38,15 @@ import org.jspecify.annotations.Nullable;
  */
 final class RemoteKey extends TreeView {
   private static final long CACHE_BYTES = 48 << 20;
-  private static final int MAX_PARTS_IN_READ = 1_000;
-  private static final int MAX_NEW_ROOTS_IN_STEP = 100;
+  private static final int MAX_PARTS_PER_READ = 1_000;
+  private static final int MAX_ROOT_CHANGES_PER_STEP = 100;
 
   private final Function<KvRequest, KvAnswer> cluster;
   private final ByteString key;
   private final RandomGenerator random;
   private final PageCache cache = new PageCache(CACHE_BYTES);
   private @Nullable Item item;
-  private int newRoots;
+  private int rootChanges;
 
   // The pages fetched for the current step. They are kept here because the cache may evict a page
   // or reject a large one.
@@ -54,8 +54,8 @@ final class RemoteKey extends TreeView {
 
   // The following fields describe the current run of the step. Pages are identified by part number.
   private final Map<Long, Long> missingStamps = new LinkedHashMap<>();
-  private final Set<Long> used = new LinkedHashSet<>();
-  private final Set<Long> ahead = new LinkedHashSet<>();
+  private final Set<Long> usedParts = new LinkedHashSet<>();
+  private final Set<Long> toPrefetch = new LinkedHashSet<>();
   private Put.Builder write = Put.newBuilder();
 
   RemoteKey(
@@ -96,8 +96,8 @@ final class RemoteKey extends TreeView {
   }
 
   /** Returns how many times the collection was found to have changed. */
-  int newRoots() {
-    return newRoots;
+  int rootChanges() {
+    return rootChanges;
   }
 
   /**
@@ -106,11 +106,11 @@ final class RemoteKey extends TreeView {
    */
   <T extends @Nullable Object> T run(Supplier<T> step) {
     fetched.clear();
-    int rootsBefore = newRoots;
-    while (newRoots - rootsBefore < MAX_NEW_ROOTS_IN_STEP) {
+    int changesBefore = rootChanges;
+    while (rootChanges - changesBefore < MAX_ROOT_CHANGES_PER_STEP) {
       missingStamps.clear();
-      used.clear();
-      ahead.clear();
+      usedParts.clear();
+      toPrefetch.clear();
 
       write = Put.newBuilder().setKey(key).setKeepParts(item != null);
       T result;
@@ -125,7 +125,7 @@ final class RemoteKey extends TreeView {
       if (missingStamps.isEmpty()) {
         return result;
       }
-      fetch(newRoots > rootsBefore);
+      fetch(rootChanges > changesBefore);
     }
     throw new DumpException("it changes too often");
   }
@@ -133,10 +133,10 @@ final class RemoteKey extends TreeView {
   private void fetch(boolean isChanging) {
     Set<Long> wanted = new LinkedHashSet<>(missingStamps.keySet());
     if (isChanging) {
-      wanted.addAll(used);
+      wanted.addAll(usedParts);
     }
-    wanted.addAll(ahead);
-    List<Long> numbers = wanted.stream().limit(MAX_PARTS_IN_READ).toList();
+    wanted.addAll(toPrefetch);
+    List<Long> numbers = wanted.stream().limit(MAX_PARTS_PER_READ).toList();
     KvAnswer answer = cluster.apply(read(key, numbers));
     while (DumpException.isTooLarge(answer) && numbers.size() > 1) {
       numbers = numbers.subList(0, numbers.size() / 2);
@@ -147,26 +147,26 @@ final class RemoteKey extends TreeView {
       fetched.put(part.getNumber(), part.getContent());
       cache.put(key, part.getNumber(), part.getContent());
     }
-    boolean fits =
+    boolean stampsMatch =
         numbers.stream()
             .allMatch(number -> {
               Long stamp = missingStamps.get(number);
-              return stamp == null || known(number, stamp) != null;
+              return stamp == null || findLoadedPart(number, stamp) != null;
             });
-    if (!fits || isChanging) {
-      Item now = itemOf(result);
-      item = now != null && item != null && now.type() == item.type() ? now : null;
-      newRoots += fits ? 0 : 1;
+    if (!stampsMatch || isChanging) {
+      Item current = itemOf(result);
+      item = current != null && item != null && current.type() == item.type() ? current : null;
+      rootChanges += stampsMatch ? 0 : 1;
     }
   }
 
-  private @Nullable ByteString known(long number, long stamp) {
+  private @Nullable ByteString findLoadedPart(long number, long stamp) {
     ByteString part = fetched.get(number);
     return part != null && PageCache.hasStamp(part, stamp) ? part : cache.get(key, number, stamp);
   }
 
   /** Returns the write that the last step produced, without a condition or an expiry. */
-  Put.Builder written() {
+  Put.Builder pendingWrite() {
     return write;
   }
 
@@ -177,19 +177,19 @@ final class RemoteKey extends TreeView {
 
   @Override
   public @Nullable ByteString part(ByteString key, long number, long stamp) {
-    ByteString part = known(number, stamp);
+    ByteString part = findLoadedPart(number, stamp);
     if (part == null) {
       missingStamps.put(number, stamp);
     } else {
-      used.add(number);
+      usedParts.add(number);
     }
     return part;
   }
 
   @Override
   public void prefetchPart(ByteString key, long number, long stamp) {
-    if (known(number, stamp) == null) {
-      ahead.add(number);
+    if (findLoadedPart(number, stamp) == null) {
+      toPrefetch.add(number);
     }
   }
 

@@ -44,11 +44,11 @@ public final class RemoteSteps {
       Item item = RemoteKey.itemOf(read);
       RemoteKey view = new RemoteKey(cluster, key, item, random);
       Optional<T> result = view.run(() -> attempt(step, view));
-      if (view.written().getValue().isEmpty()) {
+      if (view.pendingWrite().getValue().isEmpty()) {
         return result.orElseThrow();
       }
       Put.Builder put =
-          view.written()
+          view.pendingWrite()
               .setCondition(
                   item == null ? Conditions.ABSENT : Conditions.revisionIs(read.getRevision()));
       KvAnswer answer =

@@ -22,27 +22,29 @@ import org.jspecify.annotations.Nullable;
 record StreamTransfer(KeyView view, ByteString key) implements ElementTransfer {
   @Override
   public Supplier<Step> begin() {
-    StreamHeader first = header();
-    return () -> step(Id.MIN, first);
+    StreamHeader initialHeader = header();
+    return () -> readEntries(Id.MIN, initialHeader);
   }
 
-  private Step step(Id after, StreamHeader first) {
-    Id end = first.lastId();
+  private Step readEntries(Id after, StreamHeader initialHeader) {
+    Id end = initialHeader.lastId();
     TreeStream stream = TreeStream.open(view, key);
     long from = after.equals(Id.MIN) ? 0 : stream.countBelow(after, true);
     List<TreeStream.Item> items =
-        stream.incomplete() ? List.of() : stream.piece(from, from + Element.MAX_IN_PIECE);
+        stream.incomplete()
+            ? List.of()
+            : stream.boundedRange(from, from + Element.MAX_CHUNK_ELEMENTS);
     List<Element> entries =
         items.stream()
             .filter(item -> item.id().compareTo(end) <= 0)
-            .map(StreamTransfer::entry)
+            .map(StreamTransfer::toElement)
             .toList();
     boolean more = entries.size() == items.size() && from + items.size() < stream.size();
     return new Step(
         entries,
         more
-            ? () -> step(items.getLast().id(), first)
-            : () -> new GroupTransfer(view, key, first).groups(null));
+            ? () -> readEntries(items.getLast().id(), initialHeader)
+            : () -> new GroupTransfer(view, key, initialHeader).readNextGroup(null));
   }
 
   @Override
@@ -57,14 +59,14 @@ record StreamTransfer(KeyView view, ByteString key) implements ElementTransfer {
 
   @Override
   public CollectionPage page(long from, long to) {
-    return CollectionPage.of(TreeStream.open(view, key), from, to, StreamTransfer::entry);
+    return CollectionPage.of(TreeStream.open(view, key), from, to, StreamTransfer::toElement);
   }
 
-  private static Element entry(TreeStream.Item item) {
-    List<ByteString> words = item.fields();
+  private static Element toElement(TreeStream.Item item) {
+    List<ByteString> namesAndValues = item.fields();
     List<Element.Field> fields = new ArrayList<>();
-    for (int i = 0; i < words.size(); i += 2) {
-      fields.add(new Element.Field(words.get(i), words.get(i + 1)));
+    for (int i = 0; i < namesAndValues.size(); i += 2) {
+      fields.add(new Element.Field(namesAndValues.get(i), namesAndValues.get(i + 1)));
     }
     return new Element.Entry(item.id(), fields);
   }
@@ -76,8 +78,8 @@ record StreamTransfer(KeyView view, ByteString key) implements ElementTransfer {
     Id last = before.lastId();
     long added = before.entriesAdded();
     for (Element element : elements) {
-      if (element instanceof Element.OfGroup ofGroup) {
-        GroupTransfer.add(stream, ofGroup);
+      if (element instanceof Element.GroupElement groupElement) {
+        GroupTransfer.add(stream, groupElement);
         continue;
       }
       added++;
@@ -86,9 +88,9 @@ record StreamTransfer(KeyView view, ByteString key) implements ElementTransfer {
         throw new DumpException("the id " + entry.id() + " is not above " + last);
       }
       last = entry.id();
-      List<ByteString> words =
+      List<ByteString> namesAndValues =
           entry.fields().stream().flatMap(field -> Stream.of(field.name(), field.value())).toList();
-      stream.append(last, PackedStrings.pack(words));
+      stream.append(last, PackedStrings.pack(namesAndValues));
     }
     StreamHeader after = new StreamHeader(last, added, before.maxDeletedId());
     if (header instanceof StreamHeader given) {

@@ -11,30 +11,30 @@ import org.jspecify.annotations.Nullable;
 abstract class TreeView implements KeyView {
   @Override
   public final @Nullable ByteString part(ByteString key, long number) {
-    throw notForTrees();
+    throw unsupported();
   }
 
   @Override
   public final void prefetchPart(ByteString key, long number) {
-    throw notForTrees();
+    throw unsupported();
   }
 
   @Override
   public final void expire(ByteString key, long expiresAtMillis) {
-    throw notForTrees();
+    throw unsupported();
   }
 
   @Override
   public final boolean delete(ByteString key) {
-    throw notForTrees();
+    throw unsupported();
   }
 
   @Override
   public final long now() {
-    throw notForTrees();
+    throw unsupported();
   }
 
-  private static UnsupportedOperationException notForTrees() {
+  private static UnsupportedOperationException unsupported() {
     return new UnsupportedOperationException("a tree that is read or filled does not need this");
   }
 }

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * throw {@link UncheckedIOException}.
  */
 public final class ValueEncoder implements AutoCloseable {
-  private static final long MEMORY_BYTES = 24 << 20;
+  private static final long DEFAULT_MEMORY_BYTES = 24 << 20;
 
   /** The approximate heap overhead of a buffered element. */
   private static final int ELEMENT_OVERHEAD_BYTES = 96;
@@ -45,10 +45,11 @@ public final class ValueEncoder implements AutoCloseable {
    * Creates an encoder with the default memory limit.
    *
    * @param stamps generates the stamps (random version IDs) of the pages
-   * @param files opens an empty temporary file that is deleted when it is closed
+   * @param tempFileFactory opens an empty temporary file that is deleted when it is closed
    */
-  public ValueEncoder(KeyType type, RandomGenerator stamps, Supplier<SeekableByteChannel> files) {
-    this(type, stamps, files, MEMORY_BYTES);
+  public ValueEncoder(
+      KeyType type, RandomGenerator stamps, Supplier<SeekableByteChannel> tempFileFactory) {
+    this(type, stamps, tempFileFactory, DEFAULT_MEMORY_BYTES);
   }
 
   /**
@@ -56,11 +57,14 @@ public final class ValueEncoder implements AutoCloseable {
    * memoryBytes}.
    */
   ValueEncoder(
-      KeyType type, RandomGenerator stamps, Supplier<SeekableByteChannel> files, long memoryBytes) {
+      KeyType type,
+      RandomGenerator stamps,
+      Supplier<SeekableByteChannel> tempFileFactory,
+      long memoryBytes) {
     this.type = type;
     this.stamps = stamps;
     this.memoryBytes = memoryBytes;
-    this.pages = new PageFile(files, memoryBytes);
+    this.pages = new PageFile(tempFileFactory, memoryBytes);
   }
 
   /**
@@ -76,7 +80,7 @@ public final class ValueEncoder implements AutoCloseable {
         element.bytes()
             + (long) ELEMENT_OVERHEAD_BYTES
                 * (element instanceof Element.Entry entry ? 1 + entry.fields().size() : 1);
-    hasGroups |= element instanceof Element.OfGroup;
+    hasGroups |= element instanceof Element.GroupElement;
   }
 
   /**
@@ -120,7 +124,7 @@ public final class ValueEncoder implements AutoCloseable {
     List<Element> rest = isLarge ? inTreeOrder() : buffered;
     try {
       for (boolean isLast = failure != null; !isLast; ) {
-        int count = isLarge ? Element.firstPiece(rest) : rest.size();
+        int count = isLarge ? Element.firstChunkSize(rest) : rest.size();
         isLast = count == rest.size();
         ElementTransfer.of(type, new LocalView(), KEY)
             .add(rest.subList(0, count), isLast ? header : null);
@@ -138,16 +142,16 @@ public final class ValueEncoder implements AutoCloseable {
    * elements with the same name still wins.
    */
   private List<Element> inTreeOrder() {
-    ToLongFunction<ByteString> places =
-        root == null || !type.isByHash() ? null : StoredCollection.placesIn(root);
-    if (places == null) {
+    ToLongFunction<ByteString> sortKeys =
+        root == null || !type.isHashOrdered() ? null : StoredCollection.hashFunctionOf(root);
+    if (sortKeys == null) {
       return buffered;
     }
-    record Placed(long place, Element element) {}
+    record KeyedElement(long sortKey, Element element) {}
     return buffered.stream()
-        .map(element -> new Placed(places.applyAsLong(name(element)), element))
-        .sorted(Comparator.comparingLong(Placed::place))
-        .map(Placed::element)
+        .map(element -> new KeyedElement(sortKeys.applyAsLong(name(element)), element))
+        .sorted(Comparator.comparingLong(KeyedElement::sortKey))
+        .map(KeyedElement::element)
         .toList();
   }
 

@@ -30,10 +30,10 @@ public record WholeValue(KeyType type, List<Element> elements, @Nullable Collect
     }
     ElementTransfer transfer = ElementTransfer.of(item.type(), view, key);
     List<Element> elements = new ArrayList<>();
-    for (Supplier<Step> rest = transfer.begin(); rest != null; ) {
-      Step step = rest.get();
+    for (Supplier<Step> nextStep = transfer.begin(); nextStep != null; ) {
+      Step step = nextStep.get();
       elements.addAll(step.elements());
-      rest = step.rest();
+      nextStep = step.next();
     }
     return new WholeValue(item.type(), elements, transfer.header());
   }

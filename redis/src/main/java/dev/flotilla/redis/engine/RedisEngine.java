@@ -13,7 +13,7 @@ import dev.flotilla.redis.lane.ReadMemory;
 import dev.flotilla.redis.listing.DatabaseListing;
 import dev.flotilla.redis.pubsub.Broker;
 import dev.flotilla.redis.pubsub.NotificationSetting;
-import dev.flotilla.redis.pubsub.SubscriberCensus;
+import dev.flotilla.redis.pubsub.SubscriberCounter;
 import dev.flotilla.redis.read.ReadPath;
 import dev.flotilla.redis.resp.InputLimits;
 import dev.flotilla.redis.runtime.EngineEnvironment;
@@ -75,7 +75,7 @@ public final class RedisEngine {
     this.table = table;
     this.environment = environment;
     this.maxValueBytes = maxValueBytes;
-    this.inputLimits = InputLimits.forJobsOf(largeJobs.memoryBytes());
+    this.inputLimits = InputLimits.forJobMemory(largeJobs.memoryBytes());
     this.events = events;
     TaskLoop tasks = new TaskLoop(environment.loop(), environment.router());
     listing = new DatabaseListing(router, environment.router(), environment.loop());
@@ -100,15 +100,15 @@ public final class RedisEngine {
             listing,
             waiters,
             broker,
-            this::noteDeadline,
+            this::onFieldDeadline,
             newRandom());
     lanes = new LaneScheduler(laneContext);
     reclaimer = new FieldReclaimer(laneContext, lanes);
     idlePops = new IdlePops(environment, lanes);
   }
 
-  private void noteDeadline(ByteString key, long inMillis) {
-    reclaimer.expect(key, inMillis);
+  private void onFieldDeadline(ByteString key, long delayMillis) {
+    reclaimer.expectExpiry(key, delayMillis);
   }
 
   /** Drives the background removal of expired hash fields. Call this method once per second. */
@@ -146,8 +146,8 @@ public final class RedisEngine {
         trackedKeys);
   }
 
-  public SubscriberCensus census() {
-    return broker.census();
+  public SubscriberCounter subscriberCounter() {
+    return broker.subscriberCounter();
   }
 
   public Channels channels() {

@@ -11,7 +11,7 @@ import java.util.Set;
  */
 record GeoArea(GeoPoint center, boolean isBox, double halfWidth, double halfHeight) {
   /** Half the length of the equator in the Mercator projection. */
-  private static final double MAP_METERS = 20037726.37;
+  private static final double MERCATOR_MAX_METERS = 20037726.37;
 
   /**
    * The east and north offsets of a geohash cell and its eight neighbours, in the order in which
@@ -26,7 +26,7 @@ record GeoArea(GeoPoint center, boolean isBox, double halfWidth, double halfHeig
   }
 
   /** Returns the distance in meters from the center to the farthest point of the area. */
-  double reach() {
+  double boundingRadius() {
     return isBox ? Math.hypot(halfWidth, halfHeight) : halfWidth;
   }
 
@@ -34,15 +34,15 @@ record GeoArea(GeoPoint center, boolean isBox, double halfWidth, double halfHeig
    * Returns the distance in meters from the center to the point, or a negative number if the point
    * is outside the area.
    */
-  double distanceInside(GeoPoint place) {
+  double distanceIfInside(GeoPoint point) {
     if (!isBox) {
-      double distance = center.metersTo(place);
+      double distance = center.metersTo(point);
       return distance > halfWidth ? -1 : distance;
     }
     boolean outside =
-        place.metersToLatitude(center.latitude()) > halfHeight
-            || place.metersTo(new GeoPoint(center.longitude(), place.latitude())) > halfWidth;
-    return outside ? -1 : center.metersTo(place);
+        point.metersToLatitude(center.latitude()) > halfHeight
+            || point.metersTo(new GeoPoint(center.longitude(), point.latitude())) > halfWidth;
+    return outside ? -1 : center.metersTo(point);
   }
 
   /**
@@ -52,30 +52,30 @@ record GeoArea(GeoPoint center, boolean isBox, double halfWidth, double halfHeig
   Set<GeoCell> cells() {
     double height = Math.toDegrees(halfHeight / GeoPoint.EARTH_RADIUS_METERS);
     // The area spans the most degrees of longitude at the edge nearest to the pole.
-    double shrinking = Math.cos(Math.toRadians(Math.abs(center.latitude()) + height));
-    double width = Math.toDegrees(halfWidth / GeoPoint.EARTH_RADIUS_METERS / shrinking);
+    double longitudeScale = Math.cos(Math.toRadians(Math.abs(center.latitude()) + height));
+    double width = Math.toDegrees(halfWidth / GeoPoint.EARTH_RADIUS_METERS / longitudeScale);
     double north = center.latitude() + height;
     double south = center.latitude() - height;
     double east = center.longitude() + width;
     double west = center.longitude() - width;
 
-    GeoCell middle = GeoCell.around(center, halvings());
-    if (middle.halvings() > 1
-        && (middle.moved(0, 1).north() < north
-            || middle.moved(0, -1).south() > south
-            || middle.moved(1, 0).east() < east
-            || middle.moved(-1, 0).west() > west)) {
-      middle = GeoCell.around(center, middle.halvings() - 1);
+    GeoCell middle = GeoCell.containing(center, precision());
+    if (middle.precision() > 1
+        && (middle.neighbour(0, 1).north() < north
+            || middle.neighbour(0, -1).south() > south
+            || middle.neighbour(1, 0).east() < east
+            || middle.neighbour(-1, 0).west() > west)) {
+      middle = GeoCell.containing(center, middle.precision() - 1);
     }
     Set<GeoCell> cells = new LinkedHashSet<>();
-    for (int[] step : NEIGHBOURS) {
-      boolean isBeyond =
-          (step[0] > 0 && middle.east() > east)
-              || (step[0] < 0 && middle.west() < west)
-              || (step[1] > 0 && middle.north() > north)
-              || (step[1] < 0 && middle.south() < south);
-      if (!isBeyond || middle.halvings() == 1) {
-        cells.add(middle.moved(step[0], step[1]));
+    for (int[] offset : NEIGHBOURS) {
+      boolean isOutside =
+          (offset[0] > 0 && middle.east() > east)
+              || (offset[0] < 0 && middle.west() < west)
+              || (offset[1] > 0 && middle.north() > north)
+              || (offset[1] < 0 && middle.south() < south);
+      if (!isOutside || middle.precision() == 1) {
+        cells.add(middle.neighbour(offset[0], offset[1]));
       }
     }
     return cells;
@@ -85,15 +85,17 @@ record GeoArea(GeoPoint center, boolean isBox, double halfWidth, double halfHeig
    * Returns the geohash precision, in bits per axis, at which a cell is about as wide as the area.
    * Cells are narrower near the poles.
    */
-  private int halvings() {
-    if (reach() == 0) {
-      return GeoCell.FINEST;
+  private int precision() {
+    if (boundingRadius() == 0) {
+      return GeoCell.MAX_PRECISION;
     }
     double latitude = Math.abs(center.latitude());
-    int halvings = latitude > 80 ? -3 : latitude > 66 ? -2 : -1;
-    for (double meters = reach(); meters < MAP_METERS && halvings < GeoCell.FINEST; meters *= 2) {
-      halvings++;
+    int precision = latitude > 80 ? -3 : latitude > 66 ? -2 : -1;
+    for (double meters = boundingRadius();
+        meters < MERCATOR_MAX_METERS && precision < GeoCell.MAX_PRECISION;
+        meters *= 2) {
+      precision++;
     }
-    return Math.max(1, halvings);
+    return Math.max(1, precision);
   }
 }

@@ -6,44 +6,45 @@ package dev.flotilla.redis.geo;
  *
  * @param column the column, counted from the west
  * @param row the row, counted from the south
- * @param halvings the number of bits per axis
+ * @param precision the number of bits per axis
  */
-record GeoCell(long column, long row, int halvings) {
+record GeoCell(long column, long row, int precision) {
   /** The highest precision. The resulting 52-bit geohash is exactly representable as a score. */
-  static final int FINEST = 26;
+  static final int MAX_PRECISION = 26;
 
   private static final long ROW_BITS = 0x5555555555555555L;
-  private static final String LETTERS = "0123456789bcdefghjkmnpqrstuvwxyz";
+  private static final String BASE32_ALPHABET = "0123456789bcdefghjkmnpqrstuvwxyz";
 
-  static GeoCell around(GeoPoint point, int halvings) {
-    return around(point, halvings, GeoPoint.MAX_LATITUDE);
+  static GeoCell containing(GeoPoint point, int precision) {
+    return containing(point, precision, GeoPoint.MAX_LATITUDE);
   }
 
-  private static GeoCell around(GeoPoint point, int halvings, double maxLatitude) {
+  private static GeoCell containing(GeoPoint point, int precision, double maxLatitude) {
     return new GeoCell(
-        index(point.longitude(), GeoPoint.MAX_LONGITUDE, halvings),
-        index(point.latitude(), maxLatitude, halvings),
-        halvings);
+        index(point.longitude(), GeoPoint.MAX_LONGITUDE, precision),
+        index(point.latitude(), maxLatitude, precision),
+        precision);
   }
 
-  private static long index(double degrees, double max, int halvings) {
-    return (long) Math.scalb((degrees + max) / (2 * max), halvings);
+  private static long index(double degrees, double max, int precision) {
+    return (long) Math.scalb((degrees + max) / (2 * max), precision);
   }
 
   static GeoCell ofScore(double score) {
     long hash = (long) score;
-    return new GeoCell(Long.compress(hash, ~ROW_BITS), Long.compress(hash, ROW_BITS), FINEST);
+    return new GeoCell(
+        Long.compress(hash, ~ROW_BITS), Long.compress(hash, ROW_BITS), MAX_PRECISION);
   }
 
   /**
    * Returns the standard base-32 geohash, whose latitude range extends to the poles. As in Redis,
    * the last character is always '0'.
    */
-  static String text(GeoPoint point) {
-    long hash = around(point, FINEST, 90).hash();
+  static String toGeohashString(GeoPoint point) {
+    long hash = containing(point, MAX_PRECISION, 90).hash();
     StringBuilder text = new StringBuilder();
-    for (int shift = 2 * FINEST - 5; shift >= 0; shift -= 5) {
-      text.append(LETTERS.charAt((int) (hash >> shift) & 31));
+    for (int shift = 2 * MAX_PRECISION - 5; shift >= 0; shift -= 5) {
+      text.append(BASE32_ALPHABET.charAt((int) (hash >> shift) & 31));
     }
     return text.append('0').toString();
   }
@@ -53,24 +54,24 @@ record GeoCell(long column, long row, int halvings) {
   }
 
   long firstScore() {
-    return hash() << (2 * (FINEST - halvings));
+    return hash() << (2 * (MAX_PRECISION - precision));
   }
 
   /** Returns the exclusive upper bound of the scores in this cell. */
   long endScore() {
-    return (hash() + 1) << (2 * (FINEST - halvings));
+    return (hash() + 1) << (2 * (MAX_PRECISION - precision));
   }
 
   /**
    * Returns the cell at the given offset to the east and the north, wrapping around at the edges of
    * the map.
    */
-  GeoCell moved(int east, int north) {
-    long mask = (1L << halvings) - 1;
+  GeoCell neighbour(int east, int north) {
+    long mask = (1L << precision) - 1;
     return new GeoCell(
         east == 0 ? column : (column + east) & mask,
         north == 0 ? row : (row + north) & mask,
-        halvings);
+        precision);
   }
 
   double west() {
@@ -90,7 +91,7 @@ record GeoCell(long column, long row, int halvings) {
   }
 
   private double edge(long index, double max) {
-    return Math.scalb((double) index, -halvings) * (2 * max) - max;
+    return Math.scalb((double) index, -precision) * (2 * max) - max;
   }
 
   GeoPoint center() {

@@ -31,10 +31,10 @@ import java.util.function.Function;
 public final class GeoCommands {
   private static final String UNIT = " (M | KM | FT | MI)";
   private static final String ORDER = " [ASC | DESC] [COUNT count [ANY]]";
-  private static final String DETAILS = " [WITHCOORD] [WITHDIST] [WITHHASH]";
-  private static final String AROUND_PLACE =
-      " key longitude latitude radius" + UNIT + ORDER + DETAILS;
-  private static final String AROUND_MEMBER = " key member radius" + UNIT + ORDER + DETAILS;
+  private static final String WITH_OPTIONS = " [WITHCOORD] [WITHDIST] [WITHHASH]";
+  private static final String AROUND_POINT =
+      " key longitude latitude radius" + UNIT + ORDER + WITH_OPTIONS;
+  private static final String AROUND_MEMBER = " key member radius" + UNIT + ORDER + WITH_OPTIONS;
   private static final String STORE = " [STORE key | STOREDIST key]";
   private static final String AREA =
       " (FROMMEMBER member | FROMLONLAT longitude latitude) (BYRADIUS radius | BYBOX width height)"
@@ -59,14 +59,14 @@ public final class GeoCommands {
             -2,
             FIRST,
             "Returns the coordinates of members.",
-            each(GeoPoint::reply, Reply.NULL_ARRAY),
+            perMemberHandler(GeoPoint::reply, Reply.NULL_ARRAY),
             READONLY)
         .add(
             "GEOHASH key [member ...]",
             -2,
             FIRST,
             "Returns the geohashes of members.",
-            each(point -> Reply.bulk(GeoCell.text(point)), Reply.NULL),
+            perMemberHandler(point -> Reply.bulk(GeoCell.toGeohashString(point)), Reply.NULL),
             READONLY)
         .add(
             "GEODIST key member1 member2 [M | KM | FT | MI]",
@@ -76,7 +76,7 @@ public final class GeoCommands {
             GeoCommands::distance,
             READONLY)
         .add(
-            "GEOSEARCH key" + AREA + DETAILS,
+            "GEOSEARCH key" + AREA + WITH_OPTIONS,
             -7,
             FIRST,
             "Returns the members in a circle or a box.",
@@ -92,25 +92,25 @@ public final class GeoCommands {
             notifies(KeyEvent.GEOSEARCHSTORE),
             DENYOOM)
         .add(
-            "GEORADIUS" + AROUND_PLACE + STORE,
+            "GEORADIUS" + AROUND_POINT + STORE,
             -6,
-            storingFrom(6),
+            keysWithStoreOption(6),
             "Returns or stores the members around a place.",
-            GeoSearch.handler(Form.AROUND_PLACE, true),
+            GeoSearch.handler(Form.AROUND_POINT, true),
             WRITE,
             notifies(KeyEvent.GEORADIUSSTORE),
             DENYOOM)
         .add(
-            "GEORADIUS_RO" + AROUND_PLACE,
+            "GEORADIUS_RO" + AROUND_POINT,
             -6,
             FIRST,
             "Returns the members around a place.",
-            GeoSearch.handler(Form.AROUND_PLACE, false),
+            GeoSearch.handler(Form.AROUND_POINT, false),
             READONLY)
         .add(
             "GEORADIUSBYMEMBER" + AROUND_MEMBER + STORE,
             -5,
-            storingFrom(5),
+            keysWithStoreOption(5),
             "Returns or stores the members around a member.",
             GeoSearch.handler(Form.AROUND_MEMBER, true),
             WRITE,
@@ -125,7 +125,7 @@ public final class GeoCommands {
             READONLY);
   }
 
-  private static KeyPositions storingFrom(int firstOption) {
+  private static KeyPositions keysWithStoreOption(int firstOption) {
     return new KeyPositions.FirstAndStored(
         firstOption, List.of("STORE", "STOREDIST"), option -> option.equals("COUNT") ? 1 : 0);
   }
@@ -158,7 +158,7 @@ public final class GeoCommands {
     return ScoreUpdate.run(context, zadd, false);
   }
 
-  private static CommandHandler each(Function<GeoPoint, Reply> describe, Reply absent) {
+  private static CommandHandler perMemberHandler(Function<GeoPoint, Reply> describe, Reply absent) {
     return (context, arguments) -> {
       TreeZSet set = TreeZSet.open(context, arguments.get(1));
       List<Reply> replies = new ArrayList<>();

@@ -20,22 +20,23 @@ record GeoPoint(double longitude, double latitude) {
 
   /** Parses a longitude and a latitude from the next two arguments. */
   static GeoPoint read(Options options) {
-    double longitude = Arguments.real(options.next());
-    double latitude = Arguments.real(options.next());
+    double longitude = Arguments.parseDouble(options.next());
+    double latitude = Arguments.parseDouble(options.next());
     if (Math.abs(longitude) > MAX_LONGITUDE || Math.abs(latitude) > MAX_LATITUDE) {
       throw new CommandError(
-          "ERR invalid longitude,latitude pair " + inError(longitude) + "," + inError(latitude));
+          "ERR invalid longitude,latitude pair "
+              + formatForError(longitude)
+              + ","
+              + formatForError(latitude));
     }
     return new GeoPoint(longitude, latitude);
   }
 
-  private static String inError(double degrees) {
-    return Double.isInfinite(degrees)
-        ? DoubleText.of(degrees)
-        : rounded(degrees, 6).toPlainString();
+  private static String formatForError(double degrees) {
+    return Double.isInfinite(degrees) ? DoubleText.of(degrees) : round(degrees, 6).toPlainString();
   }
 
-  private static BigDecimal rounded(double number, int decimals) {
+  private static BigDecimal round(double number, int decimals) {
     return new BigDecimal(number).setScale(decimals, RoundingMode.HALF_EVEN);
   }
 
@@ -44,19 +45,22 @@ record GeoPoint(double longitude, double latitude) {
   }
 
   long score() {
-    return GeoCell.around(this, GeoCell.FINEST).firstScore();
+    return GeoCell.containing(this, GeoCell.MAX_PRECISION).firstScore();
   }
 
   /** Returns the great-circle distance in meters, computed with the haversine formula. */
   double metersTo(GeoPoint other) {
-    double across = Math.sin((Math.toRadians(other.longitude) - Math.toRadians(longitude)) / 2);
-    if (across == 0) {
+    double sinHalfLongitude =
+        Math.sin((Math.toRadians(other.longitude) - Math.toRadians(longitude)) / 2);
+    if (sinHalfLongitude == 0) {
       return metersToLatitude(other.latitude);
     }
     double from = Math.toRadians(latitude);
     double to = Math.toRadians(other.latitude);
-    double along = Math.sin((to - from) / 2);
-    double haversine = along * along + Math.cos(from) * Math.cos(to) * across * across;
+    double sinHalfLatitude = Math.sin((to - from) / 2);
+    double haversine =
+        sinHalfLatitude * sinHalfLatitude
+            + Math.cos(from) * Math.cos(to) * sinHalfLongitude * sinHalfLongitude;
     // Rounding can push the value above 1 for antipodal points.
     return 2 * EARTH_RADIUS_METERS * Math.asin(Math.min(1, Math.sqrt(haversine)));
   }
@@ -70,7 +74,7 @@ record GeoPoint(double longitude, double latitude) {
   }
 
   private static Reply coordinate(double degrees) {
-    String text = rounded(degrees, REPLY_DECIMALS).stripTrailingZeros().toPlainString();
+    String text = round(degrees, REPLY_DECIMALS).stripTrailingZeros().toPlainString();
     return new Reply.Versioned(Reply.bulk(text), Reply.real(Double.parseDouble(text)));
   }
 }

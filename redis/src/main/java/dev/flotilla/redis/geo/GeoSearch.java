@@ -11,7 +11,7 @@ import dev.flotilla.redis.tree.TreeZSet.Scored;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.CommandHandler;
-import dev.flotilla.redis.zset.ScoreSyntax;
+import dev.flotilla.redis.zset.ZSetResults;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -24,7 +24,7 @@ final class GeoSearch {
    * positionally with a member (GEORADIUSBYMEMBER), or with options (GEOSEARCH).
    */
   enum Form {
-    AROUND_PLACE,
+    AROUND_POINT,
     AROUND_MEMBER,
     IN_OPTIONS
   }
@@ -86,17 +86,17 @@ final class GeoSearch {
   static CommandHandler handler(Form form, boolean mayStore) {
     return (context, arguments) -> {
       GeoSearch search = new GeoSearch(context, arguments, form, mayStore);
-      search.read();
-      search.check(arguments.getFirst());
-      return search.answer(search.find());
+      search.parseArguments();
+      search.validate(arguments.getFirst());
+      return search.storeOrReply(search.find());
     };
   }
 
-  private void read() {
+  private void parseArguments() {
     if (form == Form.AROUND_MEMBER && !set.exists()) {
       var _ = options.next(3); // Redis ignores the member, radius and unit if the key is absent.
     } else if (form != Form.IN_OPTIONS) {
-      readCenter(form == Form.AROUND_PLACE ? Origin.FROMLONLAT : Origin.FROMMEMBER);
+      readCenter(form == Form.AROUND_POINT ? Origin.FROMLONLAT : Origin.FROMMEMBER);
       readShape(Shape.BYRADIUS);
     }
     while (options.hasNext()) {
@@ -109,8 +109,9 @@ final class GeoSearch {
         case "ASC", "DESC" -> order = Order.valueOf(option);
         case "COUNT" -> readCount();
         case "STORE", "STOREDIST" -> readStore(option.equals("STOREDIST"));
-        case "FROMMEMBER", "FROMLONLAT" -> readCenter(chosen(origin, Origin.valueOf(option)));
-        case "BYRADIUS", "BYBOX" -> readShape(chosen(shape, Shape.valueOf(option)));
+        case "FROMMEMBER", "FROMLONLAT" ->
+            readCenter(checkExclusive(origin, Origin.valueOf(option)));
+        case "BYRADIUS", "BYBOX" -> readShape(checkExclusive(shape, Shape.valueOf(option)));
         default -> throw Errors.syntax();
       }
     }
@@ -120,7 +121,7 @@ final class GeoSearch {
    * Validates and returns an option of GEOSEARCH that may be repeated, but not combined with its
    * alternative.
    */
-  private <E extends Enum<E>> E chosen(@Nullable E earlier, E choice) {
+  private <E extends Enum<E>> E checkExclusive(@Nullable E earlier, E choice) {
     if (form != Form.IN_OPTIONS || (earlier != null && !earlier.equals(choice))) {
       throw Errors.syntax();
     }
@@ -159,11 +160,11 @@ final class GeoSearch {
   private void readShape(Shape given) {
     shape = given;
     if (given == Shape.BYRADIUS) {
-      halfWidth = Arguments.real(options.require(2).next(), "ERR need numeric radius");
+      halfWidth = Arguments.parseDouble(options.require(2).next(), "ERR need numeric radius");
       halfHeight = halfWidth;
     } else {
-      halfWidth = Arguments.real(options.require(3).next(), "ERR need numeric width") / 2;
-      halfHeight = Arguments.real(options.next(), "ERR need numeric height") / 2;
+      halfWidth = Arguments.parseDouble(options.require(3).next(), "ERR need numeric width") / 2;
+      halfHeight = Arguments.parseDouble(options.next(), "ERR need numeric height") / 2;
     }
     if (halfWidth < 0 || halfHeight < 0) {
       String what = given == Shape.BYRADIUS ? "radius" : "height or width";
@@ -172,7 +173,7 @@ final class GeoSearch {
     unit = GeoUnit.read(options);
   }
 
-  private void check(ByteString command) {
+  private void validate(ByteString command) {
     if (destination != null && hasDetails()) {
       throw new CommandError(
           (form == Form.IN_OPTIONS ? "ERR GEOSEARCHSTORE" : "ERR STORE option in GEORADIUS")
@@ -206,15 +207,16 @@ final class GeoSearch {
     return count == 0 ? places : places.subList(0, (int) Math.min(count, places.size()));
   }
 
-  private Reply answer(List<Place> places) {
+  private Reply storeOrReply(List<Place> places) {
     if (destination != null) {
-      return ScoreSyntax.store(context, destination, places.stream().map(this::stored).toList());
+      return ZSetResults.store(
+          context, destination, places.stream().map(this::toStoredMember).toList());
     }
     context.charge(withCoordinates ? (long) COORDINATES_COST * places.size() : 0);
     return Reply.array(places.stream().map(this::describe).toList());
   }
 
-  private Scored stored(Place place) {
+  private Scored toStoredMember(Place place) {
     return storesDistance
         ? new Scored(place.scored().member(), place.distance() / unit.meters)
         : place.scored();

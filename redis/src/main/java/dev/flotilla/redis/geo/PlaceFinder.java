@@ -16,13 +16,13 @@ import java.util.List;
  */
 final class PlaceFinder {
   /** The number of members that is small enough to read in one step instead of incrementally. */
-  private static final int FEW = 1024;
+  private static final int SMALL_SCAN_SIZE = 1024;
 
   /**
    * The CPU cost of computing one distance. A command's work is measured as an equivalent number of
    * bytes processed.
    */
-  private static final int PLACE_COST = 32;
+  private static final int DISTANCE_COST = 32;
 
   /** A member, and its distance from the center in meters. */
   record Place(Scored scored, double distance) {}
@@ -40,7 +40,7 @@ final class PlaceFinder {
   }
 
   List<Place> all() {
-    return within(area);
+    return scanCells(area);
   }
 
   /**
@@ -49,13 +49,13 @@ final class PlaceFinder {
    */
   List<Place> any(long count) {
     List<Place> found = new ArrayList<>();
-    long step = Math.min(count, FEW);
-    for (IndexRange range : ranks(area)) {
+    long step = Math.min(count, SMALL_SCAN_SIZE);
+    for (IndexRange range : rankRanges(area)) {
       while (range.length() > 0 && found.size() < count) {
         examine(range.take(step, false), found);
-        requireRead();
+        requireLoaded();
         range = range.skip(step, false);
-        step = Math.min(2 * step, 64L * FEW);
+        step = Math.min(2 * step, 64L * SMALL_SCAN_SIZE);
       }
     }
     return found.subList(0, (int) Math.min(count, found.size()));
@@ -67,21 +67,22 @@ final class PlaceFinder {
    * does not examine them all.
    */
   List<Place> nearest(long count) {
-    long enough = FEW + 8 * Math.min(count, JobLimits.ORDINARY_ELEMENTS);
-    if (size(ranks(area)) <= enough) {
+    long maxCandidates = SMALL_SCAN_SIZE + 8 * Math.min(count, JobLimits.ORDINARY_ELEMENTS);
+    if (size(rankRanges(area)) <= maxCandidates) {
       return all();
     }
     // The cells reliably cover a circle only if the circle is small and far from the poles.
-    double widest = area.center().metersToLatitude(Math.copySign(90, area.center().latitude())) / 4;
-    double limit = Math.min(area.reach(), widest);
+    double maxReliableRadius =
+        area.center().metersToLatitude(Math.copySign(90, area.center().latitude())) / 4;
+    double limit = Math.min(area.boundingRadius(), maxReliableRadius);
     double radius = limit / 2;
-    while (radius > 1 && size(ranks(GeoArea.circle(area.center(), radius))) > enough) {
+    while (radius > 1 && size(rankRanges(GeoArea.circle(area.center(), radius))) > maxCandidates) {
       radius /= 4;
     }
     for (; radius > 0 && radius < limit; radius *= 2) {
-      List<Place> found = within(GeoArea.circle(area.center(), radius));
-      double inside = radius;
-      found.removeIf(place -> place.distance > inside);
+      List<Place> found = scanCells(GeoArea.circle(area.center(), radius));
+      double currentRadius = radius;
+      found.removeIf(place -> place.distance > currentRadius);
       if (found.size() >= count) {
         return found;
       }
@@ -89,27 +90,27 @@ final class PlaceFinder {
     return all();
   }
 
-  /** Returns the members of the search area that are in the cells covering {@code part}. */
-  private List<Place> within(GeoArea part) {
-    List<IndexRange> ranges = ranks(part);
+  /** Returns the members of the search area that are in the cells covering {@code subArea}. */
+  private List<Place> scanCells(GeoArea subArea) {
+    List<IndexRange> ranges = rankRanges(subArea);
     context.limits().requireElements(size(ranges), 0);
     examined = 0;
     examinedBytes = 0;
     List<Place> found = new ArrayList<>();
     ranges.forEach(range -> examine(range, found));
-    requireRead();
+    requireLoaded();
     return found;
   }
 
-  private List<IndexRange> ranks(GeoArea part) {
+  private List<IndexRange> rankRanges(GeoArea subArea) {
     List<IndexRange> ranges = new ArrayList<>();
-    for (GeoCell cell : part.cells()) {
+    for (GeoCell cell : subArea.cells()) {
       ranges.add(
           IndexRange.between(
               set.countBelow((double) cell.firstScore(), false),
               set.countBelow((double) cell.endScore(), false)));
     }
-    requireRead();
+    requireLoaded();
     return ranges;
   }
 
@@ -118,18 +119,18 @@ final class PlaceFinder {
   }
 
   private void examine(IndexRange range, List<Place> found) {
-    context.charge(range.length() * PLACE_COST);
+    context.charge(range.length() * DISTANCE_COST);
     for (Scored scored : set.range(range.from(), range.to())) {
       examinedBytes += scored.member().size();
       context.limits().requireElements(++examined, examinedBytes);
-      double distance = area.distanceInside(GeoPoint.ofScore(scored.score()));
+      double distance = area.distanceIfInside(GeoPoint.ofScore(scored.score()));
       if (distance >= 0) {
         found.add(new Place(scored, distance));
       }
     }
   }
 
-  private void requireRead() {
+  private void requireLoaded() {
     if (set.incomplete()) {
       throw NotReadYet.INSTANCE;
     }

@@ -37,41 +37,41 @@ final class FieldArguments {
   @Nullable Boolean fieldsMustExist;
 
   private final String command;
-  private final Options words;
+  private final Options options;
   private final LongSupplier nowMillis;
 
   FieldArguments(List<ByteString> arguments, LongSupplier nowMillis) {
     this.command = arguments.getFirst().toStringUtf8().toLowerCase(Locale.ROOT);
-    this.words = new Options(arguments, 2);
+    this.options = new Options(arguments, 2);
     this.nowMillis = nowMillis;
   }
 
   /** Parses and returns the fields of a command that takes no options. */
-  static List<ByteString> onlyFields(List<ByteString> arguments) {
-    Options words = new Options(arguments, 2);
+  static List<ByteString> parseFieldsOnly(List<ByteString> arguments) {
+    Options options = new Options(arguments, 2);
     require(
-        words.take("FIELDS"),
+        options.take("FIELDS"),
         "ERR Mandatory argument FIELDS is missing or not at the right position");
     long count =
-        words.integer(1, Long.MAX_VALUE, "ERR Number of fields must be a positive integer");
+        options.integer(1, Long.MAX_VALUE, "ERR Number of fields must be a positive integer");
     require(
-        count == words.remaining(),
+        count == options.remaining(),
         "ERR The `numfields` parameter must match the number of arguments");
-    return words.rest();
+    return options.rest();
   }
 
   FieldArguments parseHexpire(TimeScale scale) {
     readDeadline(scale);
-    while (words.hasNext()) {
+    while (options.hasNext()) {
       if (takeFieldsKeyword()) {
         require(
-            words.remaining() >= 2,
+            options.remaining() >= 2,
             "ERR FIELDS requires at least numfields and one field argument");
         readFields(1, "ERR Parameter `numFields` should be greater than 0");
-      } else if (words.takeOneOf(ExpiryCondition.ALL) instanceof ExpiryCondition condition) {
+      } else if (options.takeOneOf(ExpiryCondition.ALL) instanceof ExpiryCondition condition) {
         conditions.add(condition);
       } else {
-        throw unknown(words.next());
+        throw unknownArgument(options.next());
       }
     }
     requireFields();
@@ -80,21 +80,21 @@ final class FieldArguments {
   }
 
   FieldArguments parseHgetex() {
-    while (words.hasNext()) {
+    while (options.hasNext()) {
       readFieldsOrTtl(1, "PERSIST");
     }
     return requireFields();
   }
 
   FieldArguments parseHsetex() {
-    while (words.hasNext()) {
-      boolean mustExist = words.take("FXX");
-      if (mustExist || words.take("FNX")) {
+    while (options.hasNext()) {
+      boolean mustExist = options.take("FXX");
+      if (mustExist || options.take("FNX")) {
         require(fieldsMustExist == null, "ERR Only one of FXX or FNX arguments can be specified");
         fieldsMustExist = mustExist;
-      } else if (words.takeOneOf(List.of(ExpiryCondition.NX, ExpiryCondition.XX))
-          instanceof ExpiryCondition onKey) {
-        conditions.add(onKey);
+      } else if (options.takeOneOf(List.of(ExpiryCondition.NX, ExpiryCondition.XX))
+          instanceof ExpiryCondition keyCondition) {
+        conditions.add(keyCondition);
       } else {
         readFieldsOrTtl(2, "KEEPTTL");
       }
@@ -105,25 +105,25 @@ final class FieldArguments {
     return requireFields();
   }
 
-  private void readFieldsOrTtl(int wordsPerField, String ttlKeyword) {
+  private void readFieldsOrTtl(int argumentsPerField, String ttlKeyword) {
     if (takeFieldsKeyword()) {
-      if (!words.hasNext()) {
+      if (!options.hasNext()) {
         throw Errors.arity(command);
       }
-      readFields(wordsPerField, "ERR invalid number of fields");
+      readFields(argumentsPerField, "ERR invalid number of fields");
       return;
     }
-    ByteString word = words.next();
+    ByteString argument = options.next();
     TimeScale scale =
-        switch (Arguments.keyword(word)) {
+        switch (Arguments.keyword(argument)) {
           case "EX" -> TimeScale.SECONDS;
           case "PX" -> TimeScale.MILLIS;
           case "EXAT" -> TimeScale.UNIX_SECONDS;
           case "PXAT" -> TimeScale.UNIX_MILLIS;
           default -> null;
         };
-    if (scale == null && !Arguments.is(word, ttlKeyword)) {
-      throw unknown(word);
+    if (scale == null && !Arguments.is(argument, ttlKeyword)) {
+      throw unknownArgument(argument);
     }
     if (hasTtlKeyword || deadline.isPresent()) {
       throw new CommandError(
@@ -137,26 +137,26 @@ final class FieldArguments {
   }
 
   private boolean takeFieldsKeyword() {
-    boolean found = words.take("FIELDS");
+    boolean found = options.take("FIELDS");
     require(!found || fields.isEmpty(), "ERR FIELDS keyword specified multiple times");
     return found;
   }
 
-  private void readFields(int wordsPerField, String badCount) {
-    long count = wordsPerField * words.integer(1, Integer.MAX_VALUE, badCount);
-    require(count <= words.remaining(), "ERR wrong number of arguments");
-    fields = words.next(count);
+  private void readFields(int argumentsPerField, String invalidCountError) {
+    long count = argumentsPerField * options.integer(1, Integer.MAX_VALUE, invalidCountError);
+    require(count <= options.remaining(), "ERR wrong number of arguments");
+    fields = options.next(count);
   }
 
   private void readDeadline(TimeScale scale) {
-    require(words.hasNext(), "ERR missing expire time");
-    long amount = words.integer();
+    require(options.hasNext(), "ERR missing expire time");
+    long amount = options.integer();
     require(amount >= 0, "ERR invalid expire time, must be >= 0");
     long origin = scale.origin(nowMillis);
-    if (amount > (HashField.MAX_EXPIRES_AT_MILLIS - origin) / scale.unit) {
+    if (amount > (HashField.MAX_EXPIRES_AT_MILLIS - origin) / scale.unitMillis) {
       throw Errors.invalidExpireTime(command);
     }
-    deadline = OptionalLong.of(origin + amount * scale.unit);
+    deadline = OptionalLong.of(origin + amount * scale.unitMillis);
   }
 
   private FieldArguments requireFields() {
@@ -164,12 +164,12 @@ final class FieldArguments {
     return this;
   }
 
-  private static CommandError unknown(ByteString word) {
-    return Errors.quoting("ERR unknown argument: ", word, "");
+  private static CommandError unknownArgument(ByteString argument) {
+    return Errors.quoting("ERR unknown argument: ", argument, "");
   }
 
-  private static void require(boolean holds, String error) {
-    if (!holds) {
+  private static void require(boolean condition, String error) {
+    if (!condition) {
       throw new CommandError(error);
     }
   }

@@ -26,7 +26,7 @@ import java.util.List;
  */
 public final class FieldExpiryCommands {
   private static final String FIELDS = " FIELDS numfields field [field ...]";
-  private static final String TIMES =
+  private static final String EXPIRY_OPTIONS =
       "EX seconds | PX milliseconds | EXAT unix-time-seconds | PXAT unix-time-milliseconds";
 
   /**
@@ -78,7 +78,7 @@ public final class FieldExpiryCommands {
             WRITE,
             FAST)
         .add(
-            "HGETEX key [" + TIMES + " | PERSIST]" + FIELDS,
+            "HGETEX key [" + EXPIRY_OPTIONS + " | PERSIST]" + FIELDS,
             -5,
             FIRST,
             "Returns the values of fields, and changes their expiry.",
@@ -88,7 +88,7 @@ public final class FieldExpiryCommands {
             STORES_DEADLINES)
         .add(
             "HSETEX key [NX | XX] [FNX | FXX] ["
-                + TIMES
+                + EXPIRY_OPTIONS
                 + " | KEEPTTL] FIELDS numfields field value [field value ...]",
             -6,
             FIRST,
@@ -130,14 +130,14 @@ public final class FieldExpiryCommands {
     ByteString key = arguments.get(1);
     TreeHash hash = LiveHashes.openToRead(context, key, arguments.subList(4, arguments.size()));
     List<Reply> replies = new ArrayList<>();
-    for (ByteString name : FieldArguments.onlyFields(arguments)) {
+    for (ByteString name : FieldArguments.parseFieldsOnly(arguments)) {
       HashField field = hash.field(name);
       if (field == null || field.expiresAtMillis() == 0) {
         replies.add(field == null ? FieldWrites.NO_FIELD : FieldWrites.NO_DEADLINE);
       } else {
         long millis =
             field.expiresAtMillis() - scale.origin(() -> LiveHashes.now(context, key, hash));
-        replies.add(Reply.integer(Math.ceilDiv(millis, scale.unit)));
+        replies.add(Reply.integer(Math.ceilDiv(millis, scale.unitMillis)));
       }
     }
     return Reply.array(replies);

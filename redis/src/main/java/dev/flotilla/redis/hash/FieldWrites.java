@@ -47,34 +47,34 @@ final class FieldWrites {
   }
 
   Reply hexpire(TimeScale scale) {
-    FieldArguments given = new FieldArguments(arguments, this::now).parseHexpire(scale);
-    long deadline = given.deadline.orElseThrow();
-    return forEach(
-        given.fields,
+    FieldArguments parsed = new FieldArguments(arguments, this::now).parseHexpire(scale);
+    long deadline = parsed.deadline.orElseThrow();
+    return applyToFields(
+        parsed.fields,
         field ->
-            given.conditions.stream()
-                    .allMatch(condition -> condition.holds(field.expiresAtMillis(), deadline))
+            parsed.conditions.stream()
+                    .allMatch(condition -> condition.isSatisfied(field.expiresAtMillis(), deadline))
                 ? expire(field, deadline)
                 : Reply.ZERO);
   }
 
   Reply hpersist() {
-    return forEach(FieldArguments.onlyFields(arguments), this::persist);
+    return applyToFields(FieldArguments.parseFieldsOnly(arguments), this::persist);
   }
 
   Reply hgetdel() {
-    return getAnd(FieldArguments.onlyFields(arguments), this::delete);
+    return getAndApply(FieldArguments.parseFieldsOnly(arguments), this::delete);
   }
 
   Reply hgetex() {
-    FieldArguments given = new FieldArguments(arguments, this::now).parseHgetex();
-    return getAnd(
-        given.fields,
+    FieldArguments parsed = new FieldArguments(arguments, this::now).parseHgetex();
+    return getAndApply(
+        parsed.fields,
         field -> {
-          if (given.hasTtlKeyword) {
+          if (parsed.hasTtlKeyword) {
             persist(field);
           } else {
-            given.deadline.ifPresent(deadline -> expire(field, deadline));
+            parsed.deadline.ifPresent(deadline -> expire(field, deadline));
           }
         });
   }
@@ -89,34 +89,34 @@ final class FieldWrites {
   }
 
   private Reply setFields() {
-    FieldArguments given = new FieldArguments(arguments, this::now).parseHsetex();
-    boolean isExcluded =
-        given.conditions.contains(hash.exists() ? ExpiryCondition.NX : ExpiryCondition.XX);
-    for (int i = 0; given.fieldsMustExist != null && i < given.fields.size(); i += 2) {
-      isExcluded |= given.fieldsMustExist != (hash.get(given.fields.get(i)) != null);
+    FieldArguments parsed = new FieldArguments(arguments, this::now).parseHsetex();
+    boolean conditionFailed =
+        parsed.conditions.contains(hash.exists() ? ExpiryCondition.NX : ExpiryCondition.XX);
+    for (int i = 0; parsed.fieldsMustExist != null && i < parsed.fields.size(); i += 2) {
+      conditionFailed |= parsed.fieldsMustExist != (hash.get(parsed.fields.get(i)) != null);
     }
-    if (isExcluded) {
+    if (conditionFailed) {
       return Reply.ZERO;
     }
     events.add(KeyEvent.HSET);
-    for (Options pairs = new Options(given.fields, 0); pairs.hasNext(); ) {
+    for (Options pairs = new Options(parsed.fields, 0); pairs.hasNext(); ) {
       ByteString name = requireStorable(context, pairs.next());
       ByteString value = requireStorable(context, pairs.next());
-      if (given.deadline.isPresent()) {
-        expire(new HashField(name, value), given.deadline.getAsLong());
+      if (parsed.deadline.isPresent()) {
+        expire(new HashField(name, value), parsed.deadline.getAsLong());
       } else {
-        hash.put(name, value, given.hasTtlKeyword ? hash.deadlineOf(name) : 0);
+        hash.put(name, value, parsed.hasTtlKeyword ? hash.deadlineOf(name) : 0);
       }
     }
     if (!hash.exists() && hash.isEmpty()) {
       // If the deadline is in the past, Redis creates the key and then deletes it.
-      context.report(key, KeyEvent.NEW);
+      context.notifyKeyEvent(key, KeyEvent.NEW);
       events.add(KeyEvent.DEL);
     }
     return save(Reply.ONE);
   }
 
-  private Reply forEach(List<ByteString> names, Function<HashField, Reply> change) {
+  private Reply applyToFields(List<ByteString> names, Function<HashField, Reply> change) {
     List<Reply> replies = new ArrayList<>(names.size());
     for (ByteString name : names) {
       HashField field = hash.field(name);
@@ -125,7 +125,7 @@ final class FieldWrites {
     return save(Reply.array(replies));
   }
 
-  private Reply getAnd(List<ByteString> names, Consumer<HashField> change) {
+  private Reply getAndApply(List<ByteString> names, Consumer<HashField> change) {
     return save(
         HashCommands.values(
             context,
@@ -170,7 +170,7 @@ final class FieldWrites {
       LiveHashes.limitBacklog(hash, newDeadlines);
     }
     hash.save();
-    events.forEach(event -> context.report(key, event));
+    events.forEach(event -> context.notifyKeyEvent(key, event));
     return reply;
   }
 }

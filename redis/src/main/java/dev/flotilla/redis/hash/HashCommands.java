@@ -21,7 +21,7 @@ import dev.flotilla.redis.syntax.LongDouble;
 import dev.flotilla.redis.tree.CollectionScan;
 import dev.flotilla.redis.tree.HashField;
 import dev.flotilla.redis.tree.LiveHashes;
-import dev.flotilla.redis.tree.Picks;
+import dev.flotilla.redis.tree.RandomSampling;
 import dev.flotilla.redis.tree.TreeHash;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
@@ -194,7 +194,7 @@ public final class HashCommands {
     return hash.put(requireStorable(context, field), requireStorable(context, value));
   }
 
-  private static void putKeepingDeadline(
+  private static void putKeepingExpiry(
       CommandContext context, TreeHash hash, ByteString field, ByteString value) {
     hash.put(
         requireStorable(context, field), requireStorable(context, value), hash.deadlineOf(field));
@@ -229,7 +229,7 @@ public final class HashCommands {
     if (increment < 0 ? sum > old : sum < old) {
       throw new CommandError(Errors.OVERFLOW);
     }
-    putKeepingDeadline(context, hash, arguments.get(2), Integers.format(sum));
+    putKeepingExpiry(context, hash, arguments.get(2), Integers.format(sum));
     hash.save();
     return Reply.integer(sum);
   }
@@ -250,7 +250,7 @@ public final class HashCommands {
       throw new CommandError(Errors.NOT_FINITE);
     }
     ByteString result = sum.format();
-    putKeepingDeadline(context, hash, arguments.get(2), result);
+    putKeepingExpiry(context, hash, arguments.get(2), result);
     hash.save();
     return Reply.bulk(result);
   }
@@ -301,19 +301,19 @@ public final class HashCommands {
   }
 
   private static Reply hkeys(CommandContext context, List<ByteString> arguments) {
-    return column(open(context, arguments).all(), HashField::name);
+    return project(open(context, arguments).all(), HashField::name);
   }
 
   private static Reply hvals(CommandContext context, List<ByteString> arguments) {
-    return column(open(context, arguments).all(), HashField::value);
+    return project(open(context, arguments).all(), HashField::value);
   }
 
   private static Reply hrandfield(CommandContext context, List<ByteString> arguments) {
-    long count = arguments.size() == 2 ? 1 : Picks.count(arguments, "WITHVALUES");
-    List<HashField> picked = open(context, arguments).pick(context.random(), count);
+    long count = arguments.size() == 2 ? 1 : RandomSampling.parseCount(arguments, "WITHVALUES");
+    List<HashField> picked = open(context, arguments).sample(context.random(), count);
     return switch (arguments.size()) {
       case 2 -> picked.isEmpty() ? Reply.NULL : Reply.bulk(picked.getFirst().name());
-      case 3 -> column(picked, HashField::name);
+      case 3 -> project(picked, HashField::name);
       default -> Reply.pairs(flatten(picked));
     };
   }
@@ -333,7 +333,7 @@ public final class HashCommands {
     return flat;
   }
 
-  private static Reply column(List<HashField> fields, Function<HashField, ByteString> part) {
-    return Reply.array(fields.stream().map(field -> Reply.bulk(part.apply(field))).toList());
+  private static Reply project(List<HashField> fields, Function<HashField, ByteString> extractor) {
+    return Reply.array(fields.stream().map(field -> Reply.bulk(extractor.apply(field))).toList());
   }
 }

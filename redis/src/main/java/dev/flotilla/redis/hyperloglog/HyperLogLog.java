@@ -66,13 +66,13 @@ final class HyperLogLog {
    * Returns Ertl's correction term for empty registers, given the fraction of registers that are
    * empty.
    */
-  private static double sigma(double share) {
-    if (share == 1) {
+  private static double sigma(double fraction) {
+    if (fraction == 1) {
       return Double.POSITIVE_INFINITY;
     }
-    double sum = share;
+    double sum = fraction;
     double weight = 1;
-    for (double power = share * share; power > 0; power *= power) {
+    for (double power = fraction * fraction; power > 0; power *= power) {
       sum += power * weight;
       weight *= 2;
     }
@@ -83,12 +83,12 @@ final class HyperLogLog {
    * Returns Ertl's correction term for saturated registers, given the fraction of registers that
    * are not saturated.
    */
-  private static double tau(double share) {
-    if (share == 0) {
+  private static double tau(double fraction) {
+    if (fraction == 0) {
       return 0;
     }
-    double sum = 1 - share;
-    double root = share;
+    double sum = 1 - fraction;
+    double root = fraction;
     for (double weight = 0.5; weight > 0x1p-64; weight /= 2) {
       root = Math.sqrt(root);
       sum -= (1 - root) * (1 - root) * weight;
@@ -101,7 +101,7 @@ final class HyperLogLog {
     ByteBuffer bytes = element.asReadOnlyByteBuffer().order(ByteOrder.LITTLE_ENDIAN);
     long hash = SEED ^ (element.size() * MULTIPLIER);
     while (bytes.remaining() >= Long.BYTES) {
-      hash = (hash ^ (fold(bytes.getLong() * MULTIPLIER) * MULTIPLIER)) * MULTIPLIER;
+      hash = (hash ^ (xorShift(bytes.getLong() * MULTIPLIER) * MULTIPLIER)) * MULTIPLIER;
     }
     if (bytes.hasRemaining()) {
       for (int shift = 0; bytes.hasRemaining(); shift += Byte.SIZE) {
@@ -109,10 +109,10 @@ final class HyperLogLog {
       }
       hash *= MULTIPLIER;
     }
-    return fold(fold(hash) * MULTIPLIER);
+    return xorShift(xorShift(hash) * MULTIPLIER);
   }
 
-  private static long fold(long bits) {
+  private static long xorShift(long bits) {
     return bits ^ (bits >>> 47);
   }
 }

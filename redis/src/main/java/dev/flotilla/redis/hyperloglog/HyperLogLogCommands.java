@@ -99,14 +99,14 @@ public final class HyperLogLogCommands {
   private static Reply add(CommandContext context, List<ByteString> arguments) {
     HyperLogLogString found = find(context, arguments.get(1));
     HyperLogLogString old = Objects.requireNonNullElse(found, HyperLogLogString.EMPTY);
-    HyperLogLog counter = old.decode();
+    HyperLogLog sketch = old.decode();
     boolean changed = found == null;
     for (ByteString element : new Options(arguments, 2).rest()) {
       context.charge(element.size());
-      changed |= counter.add(element);
+      changed |= sketch.add(element);
     }
     if (changed) {
-      context.update(arguments.get(1), KeyType.STRING, old.with(counter, old.isSparse()));
+      context.update(arguments.get(1), KeyType.STRING, old.withRegisters(sketch, old.isSparse()));
     }
     return Reply.flag(changed);
   }
@@ -124,7 +124,7 @@ public final class HyperLogLogCommands {
     HyperLogLog union = new HyperLogLog();
     boolean allSparse = addKeys(context, arguments, union);
     ByteString key = arguments.get(1);
-    context.update(key, KeyType.STRING, findOrEmpty(context, key).with(union, allSparse));
+    context.update(key, KeyType.STRING, findOrEmpty(context, key).withRegisters(union, allSparse));
     return Reply.OK;
   }
 
@@ -153,7 +153,7 @@ public final class HyperLogLogCommands {
     }
     return switch (Arguments.keyword(arguments.get(1))) {
       case "ENCODING" -> Reply.status(found.isSparse() ? "sparse" : "dense");
-      case "DECODE" -> runs(found);
+      case "DECODE" -> describeRuns(found);
       case "TODENSE" -> Reply.flag(makeDense(context, key, found));
       case "GETREG" -> {
         var _ = makeDense(context, key, found);
@@ -170,12 +170,12 @@ public final class HyperLogLogCommands {
 
   private static boolean makeDense(CommandContext context, ByteString key, HyperLogLogString old) {
     if (old.isSparse()) {
-      context.update(key, KeyType.STRING, old.with(old.decode(), false));
+      context.update(key, KeyType.STRING, old.withRegisters(old.decode(), false));
     }
     return old.isSparse();
   }
 
-  private static Reply runs(HyperLogLogString string) {
+  private static Reply describeRuns(HyperLogLogString string) {
     if (!string.isSparse()) {
       throw new CommandError("ERR HLL encoding is not sparse");
     }

@@ -20,8 +20,8 @@ import java.util.Arrays;
  */
 record HyperLogLogString(ByteString bytes) {
   private static final ByteString MAGIC = ByteString.copyFromUtf8("HYLL");
-  private static final int ENCODING_AT = 4;
-  private static final int COUNT_AT = 8;
+  private static final int ENCODING_OFFSET = 4;
+  private static final int COUNT_OFFSET = 8;
   private static final int HEADER_BYTES = 16;
   private static final int DENSE_BYTES = HEADER_BYTES + HyperLogLog.REGISTERS * 6 / Byte.SIZE;
 
@@ -47,7 +47,7 @@ record HyperLogLogString(ByteString bytes) {
    * @throws CommandError if the bytes are not a HyperLogLog string
    */
   HyperLogLogString {
-    int encoding = bytes.size() < HEADER_BYTES ? -1 : bytes.byteAt(ENCODING_AT);
+    int encoding = bytes.size() < HEADER_BYTES ? -1 : bytes.byteAt(ENCODING_OFFSET);
     if (!bytes.startsWith(MAGIC)
         || !(encoding == 1 || (encoding == 0 && bytes.size() == DENSE_BYTES))) {
       throw new CommandError("WRONGTYPE Key is not a valid HyperLogLog string value.");
@@ -55,7 +55,7 @@ record HyperLogLogString(ByteString bytes) {
   }
 
   boolean isSparse() {
-    return bytes.byteAt(ENCODING_AT) == 1;
+    return bytes.byteAt(ENCODING_OFFSET) == 1;
   }
 
   /**
@@ -64,26 +64,27 @@ record HyperLogLogString(ByteString bytes) {
    */
   long count() {
     ByteBuffer header = ByteBuffer.wrap(bytes.substring(0, HEADER_BYTES).toByteArray());
-    long noted = header.order(ByteOrder.LITTLE_ENDIAN).getLong(COUNT_AT);
-    return noted >= 0 ? noted : decode().estimate();
+    long cachedCount = header.order(ByteOrder.LITTLE_ENDIAN).getLong(COUNT_OFFSET);
+    return cachedCount >= 0 ? cachedCount : decode().estimate();
   }
 
   HyperLogLog decode() {
-    HyperLogLog counter = new HyperLogLog();
-    byte[] registers = counter.registers;
+    HyperLogLog sketch = new HyperLogLog();
+    byte[] registers = sketch.registers;
     if (isSparse()) {
       visitRuns(
           (start, length, value) -> Arrays.fill(registers, start, start + length, (byte) value));
-      return counter;
+      return sketch;
     }
     byte[] dense = bytes.toByteArray();
     for (int index = 0, at = HEADER_BYTES; at < DENSE_BYTES; at += 3) {
-      int four = (dense[at] & 0xff) | (dense[at + 1] & 0xff) << 8 | (dense[at + 2] & 0xff) << 16;
+      int fourRegisters =
+          (dense[at] & 0xff) | (dense[at + 1] & 0xff) << 8 | (dense[at + 2] & 0xff) << 16;
       for (int shift = 0; shift < 24; shift += 6) {
-        registers[index++] = (byte) ((four >> shift) & 0x3f);
+        registers[index++] = (byte) ((fourRegisters >> shift) & 0x3f);
       }
     }
-    return counter;
+    return sketch;
   }
 
   /**
@@ -122,14 +123,14 @@ record HyperLogLogString(ByteString bytes) {
    * Encodes the given sketch with this string's header, and marks the cached count as stale. The
    * sparse encoding is used if it is allowed and the registers fit.
    */
-  ByteString with(HyperLogLog counter, boolean mayBeSparse) {
+  ByteString withRegisters(HyperLogLog sketch, boolean mayBeSparse) {
     ByteBuffer out = ByteBuffer.allocate(DENSE_BYTES);
     bytes.substring(0, HEADER_BYTES).copyTo(out);
-    boolean sparse = mayBeSparse && writeSparse(counter.registers, out);
+    boolean sparse = mayBeSparse && writeSparse(sketch.registers, out);
     if (!sparse) {
-      writeDense(counter.registers, out.position(HEADER_BYTES));
+      writeDense(sketch.registers, out.position(HEADER_BYTES));
     }
-    out.put(ENCODING_AT, (byte) (sparse ? 1 : 0));
+    out.put(ENCODING_OFFSET, (byte) (sparse ? 1 : 0));
     out.put(HEADER_BYTES - 1, (byte) (out.get(HEADER_BYTES - 1) | 0x80));
     return ByteString.copyFrom(out.flip());
   }
@@ -158,9 +159,11 @@ record HyperLogLogString(ByteString bytes) {
 
   private static void writeDense(byte[] registers, ByteBuffer out) {
     for (int i = 0; i < registers.length; i += 4) {
-      int four =
+      int fourRegisters =
           registers[i] | registers[i + 1] << 6 | registers[i + 2] << 12 | registers[i + 3] << 18;
-      out.put((byte) four).put((byte) (four >> 8)).put((byte) (four >> 16));
+      out.put((byte) fourRegisters)
+          .put((byte) (fourRegisters >> 8))
+          .put((byte) (fourRegisters >> 16));
     }
   }
 }

@@ -121,7 +121,7 @@ public final class GenericCommands {
             -3,
             new KeyPositions.Range(2, 2, 1),
             "Returns about how many bytes a key's name and content take in one replica, before compression.",
-            GenericCommands::usage,
+            GenericCommands::memoryUsage,
             READONLY);
   }
 
@@ -143,14 +143,14 @@ public final class GenericCommands {
 
   private static Reply type(CommandContext context, List<ByteString> arguments) {
     ItemSummary item = context.peek(arguments.get(1));
-    return item == null ? NONE : Reply.status(item.type().known().redisName());
+    return item == null ? NONE : Reply.status(item.type().requireKnown().redisName());
   }
 
   /**
    * Implements MEMORY USAGE. SAMPLES is ignored, because the root of a collection's B+tree records
    * the total size.
    */
-  private static Reply usage(CommandContext context, List<ByteString> arguments) {
+  private static Reply memoryUsage(CommandContext context, List<ByteString> arguments) {
     Options options = new Options(arguments, 3);
     while (options.hasNext()) {
       if (options.expect("SAMPLES").integer() < 0) {

@@ -31,7 +31,7 @@ import java.util.Set;
 public final class LifetimeCommands {
   private static final String CONDITIONS = " [NX | XX | GT | LT]";
   private static final Reply ABSENT = Reply.integer(-2);
-  private static final Reply NEVER = Reply.integer(-1);
+  private static final Reply NO_EXPIRY = Reply.integer(-1);
 
   private LifetimeCommands() {}
 
@@ -120,29 +120,30 @@ public final class LifetimeCommands {
 
   private static CommandHandler expire(String command, TimeScale scale) {
     return (context, arguments) -> {
-      Set<ExpiryCondition> conditions = conditions(arguments);
+      Set<ExpiryCondition> conditions = parseConditions(arguments);
       long amount = Arguments.integer(arguments.get(2));
       ItemSummary item = context.peek(arguments.get(1));
       long origin = scale.origin(context::now);
-      if (amount > (Long.MAX_VALUE - origin) / scale.unit || amount < Long.MIN_VALUE / scale.unit) {
+      if (amount > (Long.MAX_VALUE - origin) / scale.unitMillis
+          || amount < Long.MIN_VALUE / scale.unitMillis) {
         throw Errors.invalidExpireTime(command);
       }
-      long at = origin + amount * scale.unit;
+      long expiresAtMillis = origin + amount * scale.unitMillis;
       if (item == null) {
         return Reply.ZERO;
       }
       for (ExpiryCondition condition : conditions) {
-        if (!condition.holds(item.expiresAtMillis(), at)) {
+        if (!condition.isSatisfied(item.expiresAtMillis(), expiresAtMillis)) {
           return Reply.ZERO;
         }
       }
       // The context interprets 0 as no expiry, so pass another time in the past instead.
-      context.expire(arguments.get(1), at == 0 ? -1 : at);
+      context.expire(arguments.get(1), expiresAtMillis == 0 ? -1 : expiresAtMillis);
       return Reply.ONE;
     };
   }
 
-  private static Set<ExpiryCondition> conditions(List<ByteString> arguments) {
+  private static Set<ExpiryCondition> parseConditions(List<ByteString> arguments) {
     Set<ExpiryCondition> conditions = EnumSet.noneOf(ExpiryCondition.class);
     Options options = new Options(arguments, 3);
     while (options.hasNext()) {
@@ -165,10 +166,10 @@ public final class LifetimeCommands {
     return (context, arguments) -> {
       ItemSummary item = context.peek(arguments.get(1));
       if (item == null || item.expiresAtMillis() == 0) {
-        return item == null ? ABSENT : NEVER;
+        return item == null ? ABSENT : NO_EXPIRY;
       }
       long millis = Math.max(0, item.expiresAtMillis() - scale.origin(context::now));
-      return Reply.integer(Long.divideUnsigned(millis + scale.unit / 2, scale.unit));
+      return Reply.integer(Long.divideUnsigned(millis + scale.unitMillis / 2, scale.unitMillis));
     };
   }
 

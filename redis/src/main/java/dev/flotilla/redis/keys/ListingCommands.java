@@ -31,17 +31,17 @@ public final class ListingCommands {
    * The minimum COUNT of SCAN. Each call costs a write to store its cursor, so the minimum is
    * higher than Redis's default of ten.
    */
-  private static final int MIN_SCANNED = 100;
+  private static final int MIN_SCAN_COUNT = 100;
 
   /**
    * The minimum COUNT of SCAN in a script. A script is restarted after each of its first pages is
    * fetched, which makes small pages expensive. Pages cannot be much larger, because scripts pass
    * them to {@code unpack}, which Redis limits to about 8,000 values.
    */
-  private static final int MIN_SCANNED_IN_SCRIPT = 1000;
+  private static final int MIN_SCAN_COUNT_IN_SCRIPT = 1000;
 
-  private static final int MAX_SCANNED = 10_000;
-  private static final ByteString ANY = ByteString.copyFromUtf8("*");
+  private static final int MAX_SCAN_COUNT = 10_000;
+  private static final ByteString MATCH_ALL = ByteString.copyFromUtf8("*");
 
   private ListingCommands() {}
 
@@ -108,10 +108,10 @@ public final class ListingCommands {
   }
 
   private static Reply scan(CommandContext context, List<ByteString> arguments) {
-    long cursor = CollectionScan.cursor(arguments.get(1));
-    ByteString pattern = ANY;
+    long cursor = CollectionScan.parseCursor(arguments.get(1));
+    ByteString pattern = MATCH_ALL;
     ByteString type = null;
-    long count = MIN_SCANNED;
+    long count = MIN_SCAN_COUNT;
     Options options = new Options(arguments, 2);
     while (options.hasNext()) {
       switch (options.require(2).keyword()) {
@@ -125,8 +125,8 @@ public final class ListingCommands {
       }
     }
 
-    int least = context.inScript() ? MIN_SCANNED_IN_SCRIPT : MIN_SCANNED;
-    int limit = Math.clamp(count, least, MAX_SCANNED);
+    int minCount = context.inScript() ? MIN_SCAN_COUNT_IN_SCRIPT : MIN_SCAN_COUNT;
+    int limit = Math.clamp(count, minCount, MAX_SCAN_COUNT);
     DatabaseKeys.Page page =
         context.keyspace(context.database()).scan(pattern, type, cursor, limit);
     return Reply.array(Reply.bulk(Integers.format(page.cursor())), Reply.bulks(page.names()));

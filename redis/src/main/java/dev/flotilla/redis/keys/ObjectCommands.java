@@ -42,7 +42,7 @@ public final class ObjectCommands {
    */
   private static final int MAX_COMPACT_BYTES = 128 << 10;
 
-  private static final String COMPACT = "listpack";
+  private static final String LISTPACK = "listpack";
 
   private ObjectCommands() {}
 
@@ -95,37 +95,39 @@ public final class ObjectCommands {
       return Reply.NULL;
     }
     return Reply.bulk(
-        switch (found.type().known()) {
+        switch (found.type().requireKnown()) {
           case STRING ->
-              found.valueBytes() > MAX_EMBEDDED_BYTES ? "raw" : ofShortString(context.get(key));
+              found.valueBytes() > MAX_EMBEDDED_BYTES
+                  ? "raw"
+                  : shortStringEncoding(context.get(key));
           case LIST ->
-              TreeList.open(context, key).bytes() <= MAX_LIST_BYTES ? COMPACT : "quicklist";
-          case SET -> ofSet(TreeMembers.open(context, key));
-          case HASH -> ofHash(LiveHashes.open(context, key));
+              TreeList.open(context, key).bytes() <= MAX_LIST_BYTES ? LISTPACK : "quicklist";
+          case SET -> setEncoding(TreeMembers.open(context, key));
+          case HASH -> hashEncoding(LiveHashes.open(context, key));
           case ZSET ->
               isSmall(TreeZSet.open(context, key), MAX_MEMBERS, scored -> isShort(scored.member()))
-                  ? COMPACT
+                  ? LISTPACK
                   : "skiplist";
           default -> found.type().redisName();
         });
   }
 
-  private static String ofShortString(@Nullable Item item) {
+  private static String shortStringEncoding(@Nullable Item item) {
     return item != null && Integers.parse(item.value()).isPresent() ? "int" : "embstr";
   }
 
-  private static String ofHash(TreeHash hash) {
+  private static String hashEncoding(TreeHash hash) {
     if (!isSmall(hash, MAX_FIELDS, field -> isShort(field.name()) && isShort(field.value()))) {
       return "hashtable";
     }
-    return hash.hasDeadlines() ? "listpackex" : COMPACT;
+    return hash.hasDeadlines() ? "listpackex" : LISTPACK;
   }
 
-  private static String ofSet(TreeMembers set) {
+  private static String setEncoding(TreeMembers set) {
     if (isSmall(set, MAX_INTEGERS, member -> Integers.parse(member).isPresent())) {
       return "intset";
     }
-    return isSmall(set, MAX_MEMBERS, ObjectCommands::isShort) ? COMPACT : "hashtable";
+    return isSmall(set, MAX_MEMBERS, ObjectCommands::isShort) ? LISTPACK : "hashtable";
   }
 
   private static <T> boolean isSmall(

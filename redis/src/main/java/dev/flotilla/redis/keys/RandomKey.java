@@ -17,14 +17,14 @@ import org.jspecify.annotations.Nullable;
  * returns all keys with the current prefix.
  */
 final class RandomKey {
-  private static final int LISTED = 256;
-  private static final int MAX_LISTS = 128;
+  private static final int MAX_KEYS_PER_SCAN = 256;
+  private static final int MAX_SCANS = 128;
 
   /**
    * A key that is itself the prefix of many other keys is picked with a probability of one in this
    * number.
    */
-  private static final int ODDS_OF_PREFIX = 64;
+  private static final int PREFIX_KEY_ODDS = 64;
 
   /**
    * Lists the first keys with a prefix in byte order, starting at {@code from}. See {@link
@@ -37,7 +37,7 @@ final class RandomKey {
 
   private final Lister keys;
   private final RandomGenerator random;
-  private int lists;
+  private int scans;
 
   RandomKey(Lister keys, RandomGenerator random) {
     this.keys = keys;
@@ -46,54 +46,58 @@ final class RandomKey {
 
   /** Returns a random key, or null if the database is empty. */
   @Nullable ByteString pick() {
-    List<ByteString> names = list(ByteString.EMPTY, ByteString.EMPTY, LISTED + 1);
-    int settled = 0;
-    while (names.size() > LISTED && lists < MAX_LISTS) {
+    List<ByteString> names = list(ByteString.EMPTY, ByteString.EMPTY, MAX_KEYS_PER_SCAN + 1);
+    int chosenLength = 0;
+    while (names.size() > MAX_KEYS_PER_SCAN && scans < MAX_SCANS) {
       ByteString first = names.getFirst();
-      ByteString shared = sharedByAll(first, settled, common(first, names.getLast()));
-      if (shared.equals(first) && random.nextInt(ODDS_OF_PREFIX) == 0) {
+      ByteString shared =
+          longestCommonPrefix(first, chosenLength, commonPrefixLength(first, names.getLast()));
+      if (shared.equals(first) && random.nextInt(PREFIX_KEY_ODDS) == 0) {
         return first;
       }
       ByteString branch =
-          branch(shared, shared.equals(first) ? 0 : first.byteAt(shared.size()) & 0xff);
-      List<ByteString> below = branch == null ? List.of() : list(branch, branch, LISTED + 1);
-      if (below.isEmpty()) {
+          pickBranch(shared, shared.equals(first) ? 0 : first.byteAt(shared.size()) & 0xff);
+      List<ByteString> branchKeys =
+          branch == null ? List.of() : list(branch, branch, MAX_KEYS_PER_SCAN + 1);
+      if (branchKeys.isEmpty()) {
         break; // The keys were deleted concurrently.
       }
-      names = below;
-      settled = shared.size() + 1;
+      names = branchKeys;
+      chosenLength = shared.size() + 1;
     }
     return names.isEmpty() ? null : names.get(random.nextInt(names.size()));
   }
 
   /**
-   * Returns the longest common prefix of all keys that begin with the first {@code settled} bytes
-   * of {@code first}. The length is found by binary search, and is at most {@code most}.
+   * Returns the longest common prefix of all keys that begin with the first {@code chosenLength}
+   * bytes of {@code first}. The length is found by binary search, and is at most {@code maxLength}.
    */
-  private ByteString sharedByAll(ByteString first, int settled, int most) {
-    ByteString parent = first.substring(0, settled);
-    int least = settled;
+  private ByteString longestCommonPrefix(ByteString first, int chosenLength, int maxLength) {
+    ByteString parent = first.substring(0, chosenLength);
+    int minLength = chosenLength;
     // The very next byte usually differs, so that length is tried first.
-    for (int tried = least + 1; least < most; tried = (least + most + 1) / 2) {
-      ByteString beyond = KeyInterval.afterPrefix(first.substring(0, tried));
+    for (int tried = minLength + 1;
+        minLength < maxLength;
+        tried = (minLength + maxLength + 1) / 2) {
+      ByteString prefixEnd = KeyInterval.afterPrefix(first.substring(0, tried));
       List<ByteString> others =
-          beyond.equals(KeyInterval.UNBOUNDED) ? List.of() : list(parent, beyond, 1);
+          prefixEnd.equals(KeyInterval.UNBOUNDED) ? List.of() : list(parent, prefixEnd, 1);
       if (others.isEmpty()) {
-        least = tried;
+        minLength = tried;
       } else {
-        most = common(first, others.getFirst());
+        maxLength = commonPrefixLength(first, others.getFirst());
       }
     }
-    return first.substring(0, least);
+    return first.substring(0, minLength);
   }
 
   /**
    * Extends the prefix by a random byte such that some key has the longer prefix, or returns null
    * if none is found. Each miss rules out all bytes up to the next one that is in use.
    */
-  private @Nullable ByteString branch(ByteString prefix, int lowest) {
+  private @Nullable ByteString pickBranch(ByteString prefix, int lowest) {
     List<Integer> candidates = new ArrayList<>(IntStream.range(lowest, 256).boxed().toList());
-    while (!candidates.isEmpty() && lists < MAX_LISTS) {
+    while (!candidates.isEmpty() && scans < MAX_SCANS) {
       int tried = candidates.get(random.nextInt(candidates.size()));
       ByteString branch = prefix.concat(ByteString.copyFrom(new byte[] {(byte) tried}));
       List<ByteString> found = list(prefix, branch, 1);
@@ -107,11 +111,11 @@ final class RandomKey {
   }
 
   private List<ByteString> list(ByteString prefix, ByteString from, int limit) {
-    lists++;
+    scans++;
     return keys.first(prefix, from, limit);
   }
 
-  private static int common(ByteString one, ByteString other) {
+  private static int commonPrefixLength(ByteString one, ByteString other) {
     return Arrays.mismatch(one.toByteArray(), other.toByteArray());
   }
 }

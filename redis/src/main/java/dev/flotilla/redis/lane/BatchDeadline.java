@@ -1,7 +1,7 @@
 package dev.flotilla.redis.lane;
 
-import dev.flotilla.client.routing.PartTimer;
-import dev.flotilla.client.routing.TimePart;
+import dev.flotilla.client.routing.LatencyPhase;
+import dev.flotilla.client.routing.PhaseTimer;
 import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.redis.runtime.ClusterTimeouts;
 import java.util.concurrent.TimeUnit;
@@ -13,13 +13,13 @@ import java.util.random.RandomGenerator;
  */
 final class BatchDeadline {
   /** The minimum timeout of a read, and of each sub-batch of a batch that is split. */
-  private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long MIN_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /**
    * The batch age up to which lock contention extends the deadline. Few client libraries retry
    * after TRYAGAIN, so a batch must outlast the locks left by a crashed balancer.
    */
-  private static final long CONTENTION_NANOS = TimeUnit.SECONDS.toNanos(15);
+  private static final long MAX_CONTENTION_NANOS = TimeUnit.SECONDS.toNanos(15);
 
   /**
    * The age at which a batch with a failed attempt counts as persistently failing, which cancels
@@ -27,74 +27,76 @@ final class BatchDeadline {
    * client that half-closes its connection sooner, as netcat does, should not lose its commands
    * because of a redirect or a brief lock.
    */
-  private static final long KEEPS_FAILING_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+  private static final long PERSISTENT_FAILURE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
   private static final long MIN_BACKOFF_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
 
-  final PartTimer timer;
+  final PhaseTimer timer;
   private final KvService router;
   private long deadlineNanos;
-  private boolean excludedRun;
+  private boolean computeTimeExcluded;
   private int backoffs;
 
   // The router's threads also access the following three fields.
   private volatile long startNanos;
-  private volatile long contendedNanos;
+  private volatile long lastContentionNanos;
   private volatile boolean hasFailed;
 
   BatchDeadline(KvService router, long nowNanos) {
-    this(router, nowNanos, new PartTimer(TimePart.QUEUED, nowNanos));
+    this(router, nowNanos, new PhaseTimer(LatencyPhase.QUEUED, nowNanos));
   }
 
-  private BatchDeadline(KvService router, long startNanos, PartTimer timer) {
+  private BatchDeadline(KvService router, long startNanos, PhaseTimer timer) {
     this.router = router;
     this.timer = timer;
     this.startNanos = startNanos;
-    this.contendedNanos = startNanos;
-    this.deadlineNanos = startNanos + ClusterTimeouts.nanos(router);
+    this.lastContentionNanos = startNanos;
+    this.deadlineNanos = startNanos + ClusterTimeouts.timeoutNanos(router);
   }
 
   BatchDeadline copy() {
     BatchDeadline copy = new BatchDeadline(router, startNanos, timer.copy());
     copy.deadlineNanos = deadlineNanos;
-    copy.contendedNanos = contendedNanos;
+    copy.lastContentionNanos = lastContentionNanos;
     copy.hasFailed = hasFailed;
     return copy;
   }
 
-  BatchDeadline forPiece(long nowNanos) {
-    BatchDeadline piece = copy();
-    piece.deadlineNanos = nowNanos + remainingNanos(nowNanos);
-    return piece;
+  BatchDeadline forSubBatch(long nowNanos) {
+    BatchDeadline subBatch = copy();
+    subBatch.deadlineNanos = nowNanos + remainingNanos(nowNanos);
+    return subBatch;
   }
 
   /** Returns the time until the deadline, but at least enough time for one more request. */
   long remainingNanos(long nowNanos) {
-    return Math.max(GRACE_NANOS + ClusterTimeouts.forDistance(router), deadlineNanos - nowNanos);
+    return Math.max(
+        MIN_TIMEOUT_NANOS + ClusterTimeouts.latencyAllowanceNanos(router),
+        deadlineNanos - nowNanos);
   }
 
-  void noteFailure() {
+  void recordFailure() {
     hasFailed = true;
   }
 
-  void noteWait(TimePart part, int group, long fromNanos, long toNanos) {
-    timer.waited(part, group, fromNanos, toNanos);
-    if (part == TimePart.LOCK) {
-      contendedNanos = toNanos;
+  void recordWait(LatencyPhase phase, int group, long fromNanos, long toNanos) {
+    timer.onWait(phase, group, fromNanos, toNanos);
+    if (phase == LatencyPhase.LOCK) {
+      lastContentionNanos = toNanos;
     }
   }
 
-  boolean keepsFailing(long nowNanos) {
-    return hasFailed && ageNanos(nowNanos) >= KEEPS_FAILING_NANOS;
+  boolean isFailingPersistently(long nowNanos) {
+    return hasFailed && ageNanos(nowNanos) >= PERSISTENT_FAILURE_NANOS;
   }
 
   /**
    * Extends the deadline by the duration of a long computation, which was useful work rather than
    * waiting. Only the first call has an effect.
    */
-  void excludeRun(long nanos) {
-    if (!excludedRun) {
-      excludedRun = true;
+  void excludeComputeTime(long nanos) {
+    if (!computeTimeExcluded) {
+      computeTimeExcluded = true;
       startNanos += nanos;
       deadlineNanos += nanos;
     }
@@ -104,7 +106,7 @@ final class BatchDeadline {
     return nowNanos - startNanos;
   }
 
-  boolean isOver(long nowNanos) {
+  boolean isExpired(long nowNanos) {
     return nowNanos - deadlineNanos >= 0;
   }
 
@@ -113,11 +115,11 @@ final class BatchDeadline {
    * slot migration still gets the usual timeout. Returns whether the deadline was extended.
    */
   boolean extend(long nowNanos) {
-    long laterNanos = contendedNanos + ClusterTimeouts.nanos(router);
-    if (laterNanos - nowNanos <= 0 || ageNanos(nowNanos) >= CONTENTION_NANOS) {
+    long extendedNanos = lastContentionNanos + ClusterTimeouts.timeoutNanos(router);
+    if (extendedNanos - nowNanos <= 0 || ageNanos(nowNanos) >= MAX_CONTENTION_NANOS) {
       return false;
     }
-    deadlineNanos = laterNanos;
+    deadlineNanos = extendedNanos;
     return true;
   }
 

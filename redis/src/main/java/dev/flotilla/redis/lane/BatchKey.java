@@ -48,16 +48,16 @@ final class BatchKey {
   final ByteString name;
 
   /** The 1-based number of the request that read the key, or 0 if the key has not been read. */
-  int request;
+  int requestNumber;
 
   /** The stored item, or null if absent. Its value is empty if the read omitted it. */
   @Nullable Item stored;
 
   /** The size of the value if the read omitted it, and otherwise 0. */
-  int leftOutBytes;
+  int omittedValueBytes;
 
   /** The size above which a read may omit a string value. */
-  int wantedStringBytes = ReadSet.SHORT_STRING_BYTES;
+  int maxStringBytes = ReadSet.SHORT_STRING_BYTES;
 
   /** The revision of the last change to the key's value or expiry, or 0 if the key is absent. */
   long changeRevision;
@@ -89,17 +89,17 @@ final class BatchKey {
   Map<Long, ByteString> parts = Map.of();
 
   /** The numbers of the parts to read next, or null if no read of the key is pending. */
-  @Nullable Set<Long> wantedParts;
+  @Nullable Set<Long> pendingParts;
 
   // The remaining fields belong to the current run.
 
   @Nullable Version version;
 
   /** Whether the commit must validate that the key is unchanged. */
-  boolean checked;
+  boolean needsValidation;
 
   /** Whether a client's command has read the key's stored state. */
-  boolean seen;
+  boolean observed;
 
   /** Whether a client with CLIENT TRACKING enabled has read a version that this run wrote. */
   boolean trackedAfterWrite;
@@ -117,27 +117,27 @@ final class BatchKey {
   }
 
   boolean isRead() {
-    return request > 0;
+    return requestNumber > 0;
   }
 
   /**
    * Records the group's clock. Only the first value is kept, so that no hash field expires in the
    * middle of a MULTI or script.
    */
-  void noteClock(long groupMillis) {
+  void recordClock(long groupMillis) {
     clockMillis = clockMillis == 0 ? groupMillis : clockMillis;
   }
 
   /**
    * Returns {@link #clockMillis} if it is known, otherwise the estimate, or 0 if there is neither.
    */
-  long roughMillis() {
+  long approximateClockMillis() {
     return clockMillis != 0 ? clockMillis : estimatedMillis;
   }
 
   /** Loads the stored state from a cached record instead of from a read. */
-  void take(CachedRecord record, int number) {
-    request = number;
+  void loadFromCache(CachedRecord record, int number) {
+    requestNumber = number;
     changeRevision = record.changeRevision();
     mayHaveParts = record.mayHaveParts();
     stored =
@@ -177,13 +177,13 @@ final class BatchKey {
    * Returns whether the current value is unknown, because it has been neither read nor overwritten.
    */
   boolean lacksValue() {
-    return (version == null || !version.valueChanged) && (!isRead() || leftOutBytes > 0);
+    return (version == null || !version.valueChanged) && (!isRead() || omittedValueBytes > 0);
   }
 
-  void forgetRun() {
+  void resetRunState() {
     version = null;
-    checked = false;
-    seen = false;
+    needsValidation = false;
+    observed = false;
     trackedAfterWrite = false;
     hasUntracedWrite = false;
     uses = 0;

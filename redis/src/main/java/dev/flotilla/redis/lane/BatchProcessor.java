@@ -1,7 +1,7 @@
 package dev.flotilla.redis.lane;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.client.routing.TimePart;
+import dev.flotilla.client.routing.LatencyPhase;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvAnswer.Failed;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
@@ -9,7 +9,7 @@ import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.proto.operation.TxnLimits;
-import dev.flotilla.redis.lane.FullQuotas.Fill;
+import dev.flotilla.redis.lane.FullQuotas.QuotaState;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.CommandOutcome;
 import dev.flotilla.redis.runtime.EngineErrors;
@@ -56,13 +56,13 @@ final class BatchProcessor {
   private final Committer committer;
   private final LargeJobQueue largeJobs;
   private final LaneBatch batch;
-  private final Consumer<LaneBatch> startPiece;
+  private final Consumer<LaneBatch> startSubBatch;
 
   /** Whether writes have been sent and may take effect. */
   private boolean committing;
 
   /** The key that caused the most recent conflict, or null. */
-  private @Nullable ByteString contended;
+  private @Nullable ByteString contendedKey;
 
   /**
    * The read set of the latest attempt, or null if the next attempt will probably need different
@@ -80,10 +80,10 @@ final class BatchProcessor {
    * The full storage quotas that the last run was checked against, by key prefix. All further
    * attempts also treat them as full.
    */
-  private Map<ByteString, Fill> fullQuotas = Map.of();
+  private Map<ByteString, QuotaState> fullQuotas = Map.of();
 
   private int runs;
-  private int longConflicts;
+  private int largeReadConflicts;
 
   /**
    * The number of discarded runs that exceeded the transaction limits. Such a run gets one retry,
@@ -94,43 +94,43 @@ final class BatchProcessor {
   /**
    * Creates the processor for a batch.
    *
-   * @param startPiece starts a sub-batch that is split off this batch
+   * @param startSubBatch starts a sub-batch that is split off this batch
    */
   BatchProcessor(
       LaneContext context,
       Committer committer,
       LargeJobQueue largeJobs,
       LaneBatch batch,
-      Consumer<LaneBatch> startPiece) {
+      Consumer<LaneBatch> startSubBatch) {
     this.context = context;
     this.committer = committer;
     this.largeJobs = largeJobs;
     this.batch = batch;
-    this.startPiece = startPiece;
+    this.startSubBatch = startSubBatch;
   }
 
   void start() {
-    guarded(this::attempt);
+    runGuarded(this::attempt);
   }
 
   /** Starts as if the first attempt had ended with this failure. */
   void resume(Failed failure) {
-    guarded(() -> onFailure(failure));
+    runGuarded(() -> onFailure(failure));
   }
 
   /**
    * Schedules a step on the engine loop, the event loop to which this class is confined. Any thread
    * may call this method.
    */
-  private void later(Runnable step) {
-    context.environment.loop().execute(() -> guarded(step));
+  private void runOnLoop(Runnable step) {
+    context.environment.loop().execute(() -> runGuarded(step));
   }
 
   /**
    * Runs a step unless the batch has ended. An unexpected exception fails the batch, so that the
    * jobs still get a reply and the lane proceeds.
    */
-  private void guarded(Runnable step) {
+  private void runGuarded(Runnable step) {
     try {
       if (!batch.hasEnded()) {
         step.run();
@@ -139,7 +139,7 @@ final class BatchProcessor {
       LOG.error("a batch of Redis commands failed", e);
       if (!batch.hasEnded()) {
         Reply error = committing ? EngineErrors.timeout("internal error") : EngineErrors.INTERNAL;
-        answerAll(error, CommandOutcome.ANSWERED);
+        replyToAll(error, CommandOutcome.ANSWERED);
       }
     }
   }
@@ -148,7 +148,7 @@ final class BatchProcessor {
     return batch.jobs().size();
   }
 
-  private void enter(TimePart phase) {
+  private void enterPhase(LatencyPhase phase) {
     batch.deadline.timer.enter(phase, context.nanoTime());
   }
 
@@ -166,23 +166,24 @@ final class BatchProcessor {
       return;
     }
     boolean speculates = runs == 0 && !batch.reservesKeys() && batch.anyJob(Job::mayWrite);
-    BatchReader reader = new BatchReader(context, batch, this::later, needsSnapshot, speculates);
+    BatchReader reader =
+        new BatchReader(context, batch, this::runOnLoop, needsSnapshot, speculates);
     needsSnapshot = false;
     if (lastReads != null) {
-      reader.reads.wantAllOf(lastReads);
+      reader.reads.requestAllOf(lastReads);
     }
     lastReads = reader.reads;
     read(reader);
   }
 
-  private void attemptOnly(int count) {
+  private void attemptFirstJobs(int count) {
     batch.keepOnly(count);
     lastReads = null;
     attempt();
   }
 
   private void read(BatchReader reader) {
-    enter(TimePart.READING);
+    enterPhase(LatencyPhase.READING);
     reader.read(outcome -> onRead(reader, outcome));
   }
 
@@ -193,7 +194,7 @@ final class BatchProcessor {
       case BatchReader.Progress.WRITER_AHEAD -> yieldTo(RetryCause.WRITER_AHEAD);
       case BatchReader.Progress.PROBES_MISSED -> endProbes();
       case BatchReader.Progress.NO_MEMORY -> {
-        batch.useMemory(0);
+        batch.setMemoryUsage(0);
         lastReads = null;
         retry(RetryCause.OVERLOAD, 0, "the balancer has no memory for the values");
       }
@@ -206,12 +207,12 @@ final class BatchProcessor {
 
   private void run(BatchReader reader) {
     runs++;
-    batch.noteReadsComplete();
-    enter(TimePart.COMPUTING);
-    fullQuotas = context.fullQuotas.with(fullQuotas);
+    batch.onReadsComplete();
+    enterPhase(LatencyPhase.COMPUTING);
+    fullQuotas = context.fullQuotas.mergeWith(fullQuotas);
     BatchWorkspace workspace =
         new BatchWorkspace(context, reader.reads, reader, batch.jobs(), context.random.nextLong());
-    LaneRun run = new LaneRun(workspace, batch.jobs(), QuotaJudge.of(fullQuotas));
+    LaneRun run = new LaneRun(workspace, batch.jobs(), QuotaChecker.of(fullQuotas));
     if (workspace.tier == ExecutionTier.LOOP) {
       run.run();
       afterRun(reader, run);
@@ -221,12 +222,12 @@ final class BatchProcessor {
     boolean lengthy = workspace.tier.isLengthy();
     long startNanos = context.nanoTime();
     try {
-      Handover.then(
-          Handover.run(run::run, lengthy ? workers.lengthy() : workers.brief()),
-          this::later,
+      Handover.thenAccept(
+          Handover.run(run::run, lengthy ? workers.longTasks() : workers.shortTasks()),
+          this::runOnLoop,
           _ -> {
             if (lengthy) {
-              batch.deadline.excludeRun(context.nanoTime() - startNanos);
+              batch.deadline.excludeComputeTime(context.nanoTime() - startNanos);
             }
             afterRun(reader, run);
           });
@@ -237,8 +238,8 @@ final class BatchProcessor {
 
   private void afterRun(BatchReader reader, LaneRun run) {
     BatchWorkspace workspace = run.workspace;
-    if (workspace.interruption != null) {
-      onRead(reader, workspace.interruption);
+    if (workspace.readFailure != null) {
+      onRead(reader, workspace.readFailure);
     } else if (run.sawStalePage) {
       onConflict();
     } else if (run.needsHigherTier) {
@@ -250,7 +251,7 @@ final class BatchProcessor {
     } else if (workspace.isTooLarge() && reader.reads.isSpeculative()) {
       attempt();
     } else if (workspace.isTooLarge() && size() > 1) {
-      attemptOnly(Math.max(1, run.jobsRun - 1));
+      attemptFirstJobs(Math.max(1, run.jobsRun - 1));
     } else if (workspace.isTooLarge()
         && context.hasLargeTransactions()
         && (!workspace.isDiscarded() || ++oversizedRuns > 1)) {
@@ -263,7 +264,7 @@ final class BatchProcessor {
       batch.keepOnly(run.jobsRun);
       batch.jobs().forEach(Job::audit);
       if (batch.dropCancelled()) {
-        attemptOnly(size());
+        attemptFirstJobs(size());
       } else {
         commit(run);
       }
@@ -272,7 +273,7 @@ final class BatchProcessor {
 
   private void nextRound(BatchReader reader, int completeJobs) {
     int rounds = reader.countRound();
-    if (rounds >= MAX_REPEATED_ROUNDS && size() == 1 && batch.anyJob(Job::isCompound)) {
+    if (rounds >= MAX_REPEATED_ROUNDS && size() == 1 && batch.anyJob(Job::isMultiOrScript)) {
       batch.jobs().getFirst().tier = ExecutionTier.WAITING;
     } else if (rounds >= MAX_SHARED_ROUNDS && size() > 1) {
       batch.keepOnly(Math.max(1, completeJobs));
@@ -288,9 +289,9 @@ final class BatchProcessor {
     if (runs > 0 && lastReads != null && lastReads.isSpeculative()) {
       attempt();
     } else if (size() > 1) {
-      attemptOnly(size() / 2);
+      attemptFirstJobs(size() / 2);
     } else if (!runAsLargeJob()) {
-      batch.jobs().getFirst().exceed(JobLimits.ORDINARY.exceeded(limit));
+      batch.jobs().getFirst().failWithLimit(JobLimits.ORDINARY.exceeded(limit));
       finish();
     }
   }
@@ -319,7 +320,7 @@ final class BatchProcessor {
   private void endProbes() {
     for (Job probe : batch.jobs()) {
       probe.result = new JobResult(probe.database);
-      probe.result.needsWriteLane = true;
+      probe.result.needsRegularRun = true;
     }
     finish();
   }
@@ -327,23 +328,24 @@ final class BatchProcessor {
   // ---- committing ----
 
   private void commit(LaneRun run) {
-    CommitPlan plan = run.plan(contended);
+    CommitPlan plan = run.plan(contendedKey);
     if (plan.ops().size() > TxnLimits.MAX_OPS && attemptWithoutStoringScripts()) {
       return;
     }
-    String excess = plan.excess(context.maxTxnBytes(), context.largeJobs.maxOrdinaryRecords());
-    if (excess != null) {
-      shrinkOrReject(excess);
+    String limitError =
+        plan.limitError(context.maxTxnBytes(), context.largeJobs.maxOrdinaryRecords());
+    if (limitError != null) {
+      shrinkOrReject(limitError);
     } else if (run.workspace.reads.isSpeculative() && !plan.writes()) {
       attempt();
     } else if (plan.needsNoRequest()) {
       succeed(run);
     } else {
       committing = plan.writes();
-      enter(committing ? TimePart.COMMITTING : TimePart.READING);
-      Handover.then(
+      enterPhase(committing ? LatencyPhase.COMMITTING : LatencyPhase.READING);
+      Handover.thenAccept(
           committer.commit(batch, plan, runs == 1),
-          this::later,
+          this::runOnLoop,
           answer -> onCommit(run, plan, answer));
     }
   }
@@ -354,10 +356,10 @@ final class BatchProcessor {
    */
   private boolean attemptWithoutStoringScripts() {
     Job job = batch.jobs().getFirst();
-    if (size() > 1 || !job.runsScript || job.storesNoScripts) {
+    if (size() > 1 || !job.runsScript || job.skipsScriptStorage) {
       return false;
     }
-    job.storesNoScripts = true;
+    job.skipsScriptStorage = true;
     attempt();
     return true;
   }
@@ -365,26 +367,26 @@ final class BatchProcessor {
   private void onCommit(LaneRun run, CommitPlan plan, KvAnswer answer) {
     if (answer instanceof KvAnswer.Committed committed) {
       if (plan.writes()) {
-        batch.reservations.committed(plan.ops());
+        batch.reservations.onCommitted(plan.ops());
         // Later batches may have overtaken a commit that was in doubt.
-        plan.committed(context, committed.results(), !batch.wasInDoubt());
+        plan.onCommitted(context, committed.results(), !batch.wasInDoubt());
       }
       succeed(run);
       return;
     }
     committing = answer.outcome().isUnknown();
-    ByteString fullQuota = FullQuotas.refusing(answer);
+    ByteString fullQuota = FullQuotas.rejectingQuota(answer);
     if (batch.wasInDoubt() && !committing) {
-      refuse(RetryCause.GROUP_DOWN, "a group did not answer");
-    } else if (fullQuota != null && fullQuotas.get(fullQuota) != Fill.OVERFULL) {
-      fullQuotas = context.fullQuotas.afterRefusal(fullQuota, fullQuotas);
+      failWithTryAgain(RetryCause.GROUP_DOWN, "a group did not answer");
+    } else if (fullQuota != null && fullQuotas.get(fullQuota) != QuotaState.OVERFULL) {
+      fullQuotas = context.fullQuotas.recordRejection(fullQuota, fullQuotas);
       attempt();
-    } else if (answer instanceof KvAnswer.Claimed) {
+    } else if (answer instanceof KvAnswer.KeyReserved) {
       yieldTo(RetryCause.RESERVED);
     } else if (answer instanceof KvAnswer.OpFailed failed
         && failed.cause() instanceof KvAnswer.ConditionFailed) {
       Command op = plan.ops().get(failed.op());
-      contended = CommandOperation.of(op).key(op);
+      contendedKey = CommandOperation.of(op).key(op);
       needsSnapshot = !plan.writes();
       onConflict();
     } else {
@@ -395,21 +397,21 @@ final class BatchProcessor {
   // ---- retrying ----
 
   private void yieldTo(RetryCause cause) {
-    context.events.yielded();
-    batch.lane().noteConflict(context.nanoTime());
+    context.events.batchYielded();
+    batch.lane().recordConflict(context.nanoTime());
     retry(cause, 0, "older commands kept using its keys");
   }
 
   private void onConflict() {
     long now = context.nanoTime();
     if (lastReads != null) {
-      lastReads.keys().forEach(key -> context.speculation.noteConflict(key.name, now));
+      lastReads.keys().forEach(key -> context.speculation.recordConflict(key.name, now));
     }
     context.events.conflict();
-    batch.lane().noteConflict(now);
+    batch.lane().recordConflict(now);
     if (lastReads != null
         && lastReads.bytes() > MAX_CONTENDED_BYTES
-        && ++longConflicts > 1
+        && ++largeReadConflicts > 1
         && context.hasLargeTransactions()) {
       shrinkOrReject(EngineErrors.tooMuchWritten(context.maxTxnBytes()));
       return;
@@ -420,31 +422,31 @@ final class BatchProcessor {
   /** Handles a request that failed for a reason other than a conflict. */
   private void onFailure(Failed failed) {
     Reply error = EngineErrors.of(failed);
-    batch.deadline.timer.waitsFor(failed.group());
+    batch.deadline.timer.setAwaitedGroup(failed.group());
     if (failed.outcome().isUnknown()) {
       for (Job job : batch.jobs()) {
-        if (!committing || !job.result.independent) {
-          job.answer(error, CommandOutcome.UNKNOWN);
+        if (!committing || !job.result.independentOfCommit) {
+          job.setReply(error, CommandOutcome.UNKNOWN);
         }
       }
       finish();
     } else if (context.router.layout().level() < Levels.V0_4) {
-      answerAll(error, CommandOutcome.insteadOfRunning(error));
+      replyToAll(error, CommandOutcome.ofUnexecuted(error));
     } else if (failed.code() == FailureCode.KEY_LOCKED) {
       retry(RetryCause.LOCKED, failed.group(), failed.message());
     } else if (failed.code().retryable() && !EngineErrors.isDiskFull(failed)) {
       boolean isDown = EngineErrors.isGroupDown(failed);
       retry(isDown ? RetryCause.GROUP_DOWN : RetryCause.OVERLOAD, failed.group(), failed.message());
-    } else if (failed.message().contains(TxnLimits.REWRITES_TOO_MUCH)) {
+    } else if (failed.message().contains(TxnLimits.REWRITE_LIMIT_MESSAGE)) {
       shrinkOrReject("ERR " + failed.message());
     } else if (size() == 1) {
       if (!EngineErrors.isDiskFull(failed) || !attemptWithoutStoringScripts()) {
-        answerAll(error, CommandOutcome.REJECTED);
+        replyToAll(error, CommandOutcome.REJECTED);
       }
-    } else if (!continueIn(batch.splitBy(connection -> connection))) {
+    } else if (!replaceWith(batch.splitBy(connection -> connection))) {
       context.events.batchSplit();
       batch.jobs().forEach(job -> job.isolated = true);
-      attemptOnly(1);
+      attemptFirstJobs(1);
     }
   }
 
@@ -456,30 +458,30 @@ final class BatchProcessor {
    */
   private void retry(RetryCause cause, int group, String reason) {
     long now = context.nanoTime();
-    batch.deadline.noteFailure();
-    batch.waited(cause.waitsFor, group, now, now);
-    if (batch.deadline.isOver(now)) {
+    batch.deadline.recordFailure();
+    batch.onWait(cause.waitCategory, group, now, now);
+    if (batch.deadline.isExpired(now)) {
       // Splitting does not help with a single key, because all connections would fail in the same
       // way.
       boolean hasOneKey = lastReads != null && lastReads.keys().size() == 1;
-      if (!hasOneKey && continueIn(batch.splitBy(connection -> connection))) {
+      if (!hasOneKey && replaceWith(batch.splitBy(connection -> connection))) {
         return;
       }
       if (!batch.deadline.extend(now)) {
-        refuse(cause, reason);
+        failWithTryAgain(cause, reason);
         return;
       }
     }
-    if (continueIn(batch.splitIfStalled())) {
+    if (replaceWith(batch.splitIfStalled())) {
       return;
     }
-    enter(cause.waitsFor);
-    batch.beganAgain();
+    enterPhase(cause.waitCategory);
+    batch.onRetry();
     long backoffNanos = batch.deadline.nextBackoffNanos(cause, context.random);
     if (backoffNanos == 0) {
       attempt();
     } else {
-      context.after(backoffNanos, this::start);
+      context.schedule(backoffNanos, this::start);
     }
   }
 
@@ -487,30 +489,30 @@ final class BatchProcessor {
    * Ends this batch and starts the sub-batches. Does nothing and returns false if the list is
    * empty.
    */
-  private boolean continueIn(List<LaneBatch> pieces) {
-    if (!pieces.isEmpty()) {
+  private boolean replaceWith(List<LaneBatch> subBatches) {
+    if (!subBatches.isEmpty()) {
       context.events.batchSplit();
       finish();
-      pieces.forEach(startPiece);
+      subBatches.forEach(startSubBatch);
     }
-    return !pieces.isEmpty();
+    return !subBatches.isEmpty();
   }
 
   // ---- ending ----
 
   private void succeed(LaneRun run) {
-    run.succeeded();
+    run.onSuccess();
     finish();
   }
 
-  private void refuse(RetryCause cause, String reason) {
-    answerAll(
+  private void failWithTryAgain(RetryCause cause, String reason) {
+    replyToAll(
         EngineErrors.tryAgain(reason),
         cause == RetryCause.GROUP_DOWN ? CommandOutcome.GROUP_DOWN : CommandOutcome.REFUSED);
   }
 
-  private void answerAll(Reply reply, CommandOutcome outcome) {
-    batch.jobs().forEach(job -> job.answer(reply, outcome));
+  private void replyToAll(Reply reply, CommandOutcome outcome) {
+    batch.jobs().forEach(job -> job.setReply(reply, outcome));
     finish();
   }
 

@@ -32,13 +32,13 @@ final class BatchReader {
   private static final int MAX_ROUNDS = 1000;
 
   /** The timeout for all rounds together. */
-  private static final long MAX_NANOS = TimeUnit.SECONDS.toNanos(30);
+  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   /**
    * The timeout extension for each blocking read of a script. The script's key and byte limits
    * bound the number of such reads.
    */
-  private static final long NANOS_PER_WAIT = TimeUnit.MILLISECONDS.toNanos(5);
+  private static final long NANOS_PER_BLOCKING_READ = TimeUnit.MILLISECONDS.toNanos(5);
 
   /**
    * The age up to which a batch yields to a pending writer. The time is short because the two may
@@ -55,7 +55,7 @@ final class BatchReader {
   private static final Outcome TOO_MANY_BYTES =
       new OverLimit(
           "ERR a command, MULTI or script may read at most "
-              + EngineErrors.mebibytes(ReadSet.MAX_BYTES));
+              + EngineErrors.formatMebibytes(ReadSet.MAX_BYTES));
 
   /** The outcome of a round of reads. */
   sealed interface Outcome {}
@@ -88,42 +88,46 @@ final class BatchReader {
 
   private final LaneContext context;
   private final LaneBatch batch;
-  private final Executor steps;
+  private final Executor stepExecutor;
   private final boolean speculates;
   private long deadlineNanos;
   private int rounds;
   private boolean wantsSnapshot;
 
   private boolean usesCache;
-  private boolean hasAskedLeaders;
+  private boolean hasReadFromLeaders;
 
   /**
    * Creates the reader, and requests the keys that the jobs declare.
    *
-   * @param steps runs the batch's next step on the event loop that owns the batch
+   * @param stepExecutor runs the batch's next step on the event loop that owns the batch
    * @param snapshot whether the first request reads a consistent snapshot, which unlike validation
    *     cannot starve
    * @param speculates whether possibly stale cached records may replace reads, to be validated by
    *     the commit
    */
   BatchReader(
-      LaneContext context, LaneBatch batch, Executor steps, boolean snapshot, boolean speculates) {
-    this.steps = steps;
+      LaneContext context,
+      LaneBatch batch,
+      Executor stepExecutor,
+      boolean snapshot,
+      boolean speculates) {
+    this.stepExecutor = stepExecutor;
     this.speculates = speculates;
     this.context = context;
     this.batch = batch;
-    this.deadlineNanos = context.nanoTime() + MAX_NANOS;
-    this.reads = new ReadSet(context.cache);
+    this.deadlineNanos = context.nanoTime() + TIMEOUT_NANOS;
+    this.reads = new ReadSet(context.pageCache);
     this.orderedReads = hasOrderedReads(batch.jobs());
     this.wantsSnapshot = snapshot || orderedReads;
     this.usesCache = !batch.anyJob(job -> job.missedCache);
-    batch.jobs().forEach(this::wantNamedKeys);
+    batch.jobs().forEach(this::prefetchDeclaredKeys);
   }
 
-  private void wantNamedKeys(Job job) {
+  private void prefetchDeclaredKeys(Job job) {
     // A job with more keys is not prefetched, because running it reports the exceeded limit.
     if (job.keys.size() <= TxnLimits.MAX_OPS) {
-      reads.wantDeclaredKeys(job);
+      reads.requestDeclaredKeys(job);
     }
   }
 
@@ -150,8 +154,8 @@ final class BatchReader {
   /** Blocks a worker thread while the batch's event loop performs the pending reads. */
   Outcome readFromWorker() {
     CompletableFuture<Outcome> outcome = new CompletableFuture<>();
-    steps.execute(() -> {
-      deadlineNanos += NANOS_PER_WAIT;
+    stepExecutor.execute(() -> {
+      deadlineNanos += NANOS_PER_BLOCKING_READ;
       read(outcome::complete);
     });
     context.environment.workers().await(outcome);
@@ -160,34 +164,34 @@ final class BatchReader {
 
   /** Performs all pending reads of the read set. */
   void read(Consumer<Outcome> next) {
-    DatabaseListing.Question question = reads.nextListing();
+    DatabaseListing.Query query = reads.nextListing();
     if (reads.bytes() > ReadSet.MAX_BYTES) {
       next.accept(TOO_MANY_BYTES);
-    } else if (!batch.useMemory(reads.bytes())) {
+    } else if (!batch.setMemoryUsage(reads.bytes())) {
       next.accept(Progress.NO_MEMORY);
-    } else if (!reads.wantsKeys() && question == null) {
+    } else if (!reads.hasPendingKeys() && query == null) {
       next.accept(Progress.COMPLETE);
     } else if (rounds > MAX_ROUNDS || context.nanoTime() - deadlineNanos > 0) {
       next.accept(TOO_MANY_READS);
-    } else if (question == null || reads.wantsKeys()) {
+    } else if (query == null || reads.hasPendingKeys()) {
       readKeys(next);
     } else {
-      list(question, next);
+      list(query, next);
     }
   }
 
-  private void list(DatabaseListing.Question question, Consumer<Outcome> next) {
-    Handover.then(
-        context.listing.list(question, listBytes -> batch.useMemory(reads.bytes() + listBytes)),
-        steps,
+  private void list(DatabaseListing.Query query, Consumer<Outcome> next) {
+    Handover.thenAccept(
+        context.listing.list(query, listBytes -> batch.setMemoryUsage(reads.bytes() + listBytes)),
+        stepExecutor,
         result -> {
-          Failed failure = result.passingFailure();
+          Failed failure = result.transientFailure();
           if (failure != null) {
             next.accept(new RequestFailed(failure));
           } else if (result.lacksMemory()) {
             next.accept(Progress.NO_MEMORY);
           } else {
-            reads.listed(question, result);
+            reads.acceptListing(query, result);
             read(next);
           }
         });
@@ -196,14 +200,14 @@ final class BatchReader {
   private void readKeys(Consumer<Outcome> next) {
     if (speculates && reads.speculate(context.speculation, context.nanoTime())) {
       wantsSnapshot = false;
-      if (!reads.wantsKeys()) {
+      if (!reads.hasPendingKeys()) {
         read(next);
         return;
       }
     }
-    List<BatchKey> keys = usesCache && !batch.reservesKeys() ? reads.wantedRecords() : null;
-    if (keys == null || !context.records.read(new FromCache(keys, next))) {
-      readAtLeaders(next);
+    List<BatchKey> keys = usesCache && !batch.reservesKeys() ? reads.cacheablePendingKeys() : null;
+    if (keys == null || !context.recordCache.read(new CacheLookup(keys, next))) {
+      readFromLeaders(next);
     }
   }
 
@@ -211,11 +215,11 @@ final class BatchReader {
    * A lookup in the read cache. Validating the cache is cheaper than reading from the leader, and
    * does not wait for an fsync.
    */
-  private final class FromCache extends Lookup {
+  private final class CacheLookup extends Lookup {
     private final List<BatchKey> keys;
     private final Consumer<Outcome> next;
 
-    FromCache(List<BatchKey> keys, Consumer<Outcome> next) {
+    CacheLookup(List<BatchKey> keys, Consumer<Outcome> next) {
       super(keys.stream().map(key -> key.name).toList(), wantsSnapshot);
       this.keys = keys;
       this.next = next;
@@ -227,8 +231,8 @@ final class BatchReader {
     }
 
     @Override
-    protected void found() {
-      steps.execute(() -> {
+    protected void onFound() {
+      stepExecutor.execute(() -> {
         reads.accept(keys, this, wantsSnapshot);
         wantsSnapshot = false;
         read(next);
@@ -236,29 +240,30 @@ final class BatchReader {
     }
 
     @Override
-    protected void missed() {
-      steps.execute(() -> {
+    protected void onFallback() {
+      stepExecutor.execute(() -> {
         usesCache = false;
         if (batch.jobs().getFirst().isProbe) {
           next.accept(Progress.PROBES_MISSED);
         } else {
-          readAtLeaders(next);
+          readFromLeaders(next);
         }
       });
     }
   }
 
-  private void readAtLeaders(Consumer<Outcome> next) {
+  private void readFromLeaders(Consumer<Outcome> next) {
     List<Command> ops =
         reads.nextRequest(context.router.layout().level(), TxnLimits.MAX_OPS, TxnLimits.MAX_PARTS);
-    Claim claim = batch.reservesKeys() ? batch.reservations.reserve(ops) : null;
+    Claim reservation = batch.reservesKeys() ? batch.reservations.reserve(ops) : null;
     long timeoutNanos = batch.deadline.remainingNanos(context.nanoTime());
     boolean snapshot = wantsSnapshot;
     wantsSnapshot = false;
-    KvRequest.Txn request = snapshot ? KvRequest.Txn.ordered(ops, claim) : looseRead(ops, claim);
-    Handover.then(
+    KvRequest.Txn request =
+        snapshot ? KvRequest.Txn.ordered(ops, reservation) : nonSnapshotRead(ops, reservation);
+    Handover.thenAccept(
         context.router.execute(request, new CallOptions(timeoutNanos, null, batch)),
-        steps,
+        stepExecutor,
         answer -> {
           if (answer instanceof KvAnswer.Committed committed) {
             if (reads.accept(committed.results(), snapshot)) {
@@ -266,7 +271,7 @@ final class BatchReader {
             } else {
               next.accept(Progress.KEY_CHANGED);
             }
-          } else if (answer instanceof KvAnswer.Claimed) {
+          } else if (answer instanceof KvAnswer.KeyReserved) {
             next.accept(Progress.WRITER_AHEAD);
           } else if (snapshot && failureOf(answer).code() == FailureCode.TOO_LARGE) {
             read(next); // Read in several requests instead, which the commit then validates.
@@ -280,15 +285,15 @@ final class BatchReader {
    * Returns a read request without snapshot consistency. The request may yield to a pending writer,
    * whose write would make this batch's commit fail.
    */
-  private KvRequest.Txn looseRead(List<Command> ops, @Nullable Claim claim) {
-    boolean isFirst = !hasAskedLeaders;
-    hasAskedLeaders = true;
-    return claim != null
+  private KvRequest.Txn nonSnapshotRead(List<Command> ops, @Nullable Claim reservation) {
+    boolean isFirst = !hasReadFromLeaders;
+    hasReadFromLeaders = true;
+    return reservation != null
             && isFirst
             && batch.deadline.ageNanos(context.nanoTime()) < MAX_YIELD_NANOS
             && batch.anyJob(Job::mayWrite)
-        ? KvRequest.Txn.looseReadInTurn(ops, claim)
-        : KvRequest.Txn.looseRead(ops, claim);
+        ? KvRequest.Txn.yieldingPerGroupRead(ops, reservation)
+        : KvRequest.Txn.perGroupRead(ops, reservation);
   }
 
   static Failed failureOf(KvAnswer answer) {

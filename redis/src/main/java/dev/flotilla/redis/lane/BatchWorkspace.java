@@ -36,17 +36,17 @@ final class BatchWorkspace {
    * The number of internal keys that do not count against the key limit, so that storing a script
    * does not reduce the keys available to it.
    */
-  private static final int FREE_INTERNAL_KEYS = 8;
+  private static final int EXEMPT_INTERNAL_KEYS = 8;
 
   final LaneContext context;
   final ReadSet reads;
   final WriteBuffer writes;
 
   // The following two fields are null unless the job is large.
-  final @Nullable LockingReader locking;
+  final @Nullable LockingReader lockingReader;
   final @Nullable LargeJobMemory memory;
 
-  final SpaceNeed space = new SpaceNeed();
+  final FullDiskPolicy diskPolicy = new FullDiskPolicy();
 
   /** Generates the random version IDs of the pages that the run writes. */
   final RandomGenerator stamps;
@@ -60,21 +60,21 @@ final class BatchWorkspace {
   int completeJobs = -1;
 
   /** The reason why a job's blocking read failed, or null if none has failed. */
-  BatchReader.@Nullable Outcome interruption;
+  BatchReader.@Nullable Outcome readFailure;
 
-  int hits;
-  int misses;
+  int keyspaceHits;
+  int keyspaceMisses;
 
   private final @Nullable BatchReader reader;
 
   /** The keys that the running job has read, if the job is a plain read. */
-  private final List<BatchKey> plainKeys = new ArrayList<>();
+  private final List<BatchKey> plainReadKeys = new ArrayList<>();
 
   /**
    * The connections that have a read linearized at the commit. Their later reads must not be
    * linearized earlier.
    */
-  private final Set<JobSource> atCommit = new LinkedHashSet<>();
+  private final Set<JobSource> linearizedAtCommit = new LinkedHashSet<>();
 
   private boolean isPlainRead;
 
@@ -114,7 +114,7 @@ final class BatchWorkspace {
     for (Job each : jobs) {
       tier = ExecutionTier.max(tier, each.tier);
     }
-    this.locking = null;
+    this.lockingReader = null;
     this.memory = null;
     this.writes = new WriteBuffer(null);
     this.waitsForPages = tier == ExecutionTier.WAITING;
@@ -124,20 +124,20 @@ final class BatchWorkspace {
   /** Creates the workspace of a large job. */
   BatchWorkspace(
       LaneContext context,
-      LockingReader locking,
+      LockingReader lockingReader,
       Job job,
       boolean waitsForPages,
       boolean waitsForKeys) {
     long sharedBytes = job.stringBytes();
     this.context = context;
     this.reader = null;
-    this.locking = locking;
-    this.reads = locking.reads;
+    this.lockingReader = lockingReader;
+    this.reads = lockingReader.reads;
     this.stamps = new SplittableRandom(context.random.nextLong());
     this.tier = job.tier;
     this.memory =
         new LargeJobMemory(
-            job.maxLargeBytes, () -> locking.heapBytes() + writtenBytesBeyond(sharedBytes));
+            job.maxLargeBytes, () -> lockingReader.heapBytes() + writtenBytesBeyond(sharedBytes));
     this.writes = new WriteBuffer(memory);
     this.waitsForPages = waitsForPages;
     this.waitsForKeys = waitsForKeys;
@@ -147,13 +147,13 @@ final class BatchWorkspace {
     return Math.max(0, writes.bytes() - sharedBytes);
   }
 
-  static LimitExceeded outOfTime() {
+  static LimitExceeded timeLimitExceeded() {
     return new LimitExceeded(
         RedisLimit.TIME,
         "ERR a command, MULTI or script may read and compute for at most five minutes");
   }
 
-  void noteExceeded(LimitExceeded limit) {
+  void recordExceededLimit(LimitExceeded limit) {
     needsLargeJob |= limit.limit() == RedisLimit.TRANSACTION_SIZE && context.hasLargeTransactions();
   }
 
@@ -170,17 +170,17 @@ final class BatchWorkspace {
   void beginJob(Job next) {
     job = writes.beginJob();
     isPlainRead = next.isPlainRead();
-    plainKeys.clear();
+    plainReadKeys.clear();
     sawUncommitted = false;
   }
 
   void endJob(Job ended) {
     if (isPlainRead) {
       sawUncommitted |= writes.hasWritten(); // Even a read writes if it finds expired hash fields.
-      ended.result.independent = linearizeRead(ended.source);
-    } else if (ended.isCompound() || !writes.hasWritten()) {
+      ended.result.independentOfCommit = linearizeRead(ended.source);
+    } else if (ended.isMultiOrScript() || !writes.hasWritten()) {
       // A later read may be linearized before this job only if the job is a single write command.
-      atCommit.add(ended.source);
+      linearizedAtCommit.add(ended.source);
     }
   }
 
@@ -192,26 +192,28 @@ final class BatchWorkspace {
    * @return whether the read is independent of the commit
    */
   private boolean linearizeRead(JobSource connection) {
-    boolean needsCheck = sawUncommitted || (!atCommit.isEmpty() && atCommit.contains(connection));
-    boolean needsOneInstant = (reader != null && reader.orderedReads) || plainKeys.size() > 1;
-    for (BatchKey key : plainKeys) {
-      needsCheck |= needsOneInstant && !reads.isOfSnapshot(key);
+    boolean needsCheck =
+        sawUncommitted
+            || (!linearizedAtCommit.isEmpty() && linearizedAtCommit.contains(connection));
+    boolean needsSnapshot = (reader != null && reader.orderedReads) || plainReadKeys.size() > 1;
+    for (BatchKey key : plainReadKeys) {
+      needsCheck |= needsSnapshot && !reads.isFromSnapshot(key);
     }
     if (needsCheck) {
-      atCommit.add(connection);
-      plainKeys.forEach(key -> key.checked = true);
+      linearizedAtCommit.add(connection);
+      plainReadKeys.forEach(key -> key.needsValidation = true);
     }
     return !needsCheck;
   }
 
   /** Discards this run, because the running job needs a page, a key listing or the clock. */
-  void miss() {
+  void recordMiss() {
     missedPage = true;
     completeJobs = isDiscarded() ? completeJobs : job - 1;
   }
 
   /** Discards this run, because the running job needs a key's record. */
-  void missKey() {
+  void recordKeyMiss() {
     missedKey = true;
     completeJobs = isDiscarded() ? completeJobs : job - 1;
   }
@@ -223,7 +225,7 @@ final class BatchWorkspace {
   boolean beginCommand() {
     missedPage = false;
     missedKey = false;
-    if (locking != null && waitsForPages) {
+    if (lockingReader != null && waitsForPages) {
       reads.dropPagesAbove(context.largeJobs.memoryBytes() / 4);
     }
     return waitsForKeys ? !isDiscarded() : waitsForPages;
@@ -253,12 +255,12 @@ final class BatchWorkspace {
    * read.
    */
   boolean mustWait() {
-    return (missedPage || (missedKey && waitsForKeys)) && !isInterrupted();
+    return (missedPage || (missedKey && waitsForKeys)) && !hasReadFailed();
   }
 
   /** Returns whether a blocking read of the job has failed. */
-  boolean isInterrupted() {
-    return interruption != null || (locking != null && locking.failure != null);
+  boolean hasReadFailed() {
+    return readFailure != null || (lockingReader != null && lockingReader.failure != null);
   }
 
   /**
@@ -269,12 +271,12 @@ final class BatchWorkspace {
    * @throws NotReadYet if the records cannot be read
    */
   void awaitReads(boolean wasDiscarded) {
-    if (locking != null) {
-      locking.awaitReads();
+    if (lockingReader != null) {
+      lockingReader.awaitReads();
     } else {
       BatchReader.Outcome outcome = Objects.requireNonNull(reader).readFromWorker();
       if (outcome != BatchReader.Progress.COMPLETE) {
-        interruption = outcome;
+        readFailure = outcome;
         throw NotReadYet.INSTANCE;
       }
     }
@@ -288,7 +290,7 @@ final class BatchWorkspace {
    * few are exempt from the key limit.
    */
   BatchKey useInternal(ByteString name) {
-    if (reads.key(name).uses == 0 && internalKeys < FREE_INTERNAL_KEYS) {
+    if (reads.key(name).uses == 0 && internalKeys < EXEMPT_INTERNAL_KEYS) {
       internalKeys++;
       usedKeys--;
     }
@@ -316,27 +318,27 @@ final class BatchWorkspace {
   }
 
   /** Records that the reply depends on the key's current state. */
-  void look(BatchKey key) {
+  void recordRead(BatchKey key) {
     if (key.version != null) {
       sawUncommitted = true;
       return;
     }
-    need(key);
-    key.seen = true;
+    requireLoaded(key);
+    key.observed = true;
     if (!isPlainRead) {
-      key.checked = true;
-    } else if (plainKeys.isEmpty() || plainKeys.getLast() != key) {
-      plainKeys.add(key);
+      key.needsValidation = true;
+    } else if (plainReadKeys.isEmpty() || plainReadKeys.getLast() != key) {
+      plainReadKeys.add(key);
     }
   }
 
   /** Requests the key's record and discards the run, unless the record is already loaded. */
-  void need(BatchKey key) {
-    key.checked |= key.speculative;
+  void requireLoaded(BatchKey key) {
+    key.needsValidation |= key.speculative;
     sawUncommitted |= key.speculative;
     if (!key.isRead()) {
-      reads.want(key);
-      missKey();
+      reads.request(key);
+      recordKeyMiss();
     }
   }
 
@@ -348,8 +350,8 @@ final class BatchWorkspace {
     if (reads.clockMillis() != 0) {
       return reads.clockMillis();
     }
-    reads.wantClock();
-    miss();
+    reads.requestClock();
+    recordMiss();
     return context.wallMillis();
   }
 
@@ -361,8 +363,8 @@ final class BatchWorkspace {
     if (key.clockMillis != 0) {
       return key.clockMillis;
     }
-    reads.want(key);
-    missKey();
+    reads.request(key);
+    recordKeyMiss();
     return key.estimatedMillis != 0 ? key.estimatedMillis : context.wallMillis();
   }
 

@@ -24,13 +24,13 @@ public final class CachedRun {
    * @return the replies, or null if the commands must take the regular path, for example because
    *     they need uncached data or too much time
    */
-  public static @Nullable List<Reply> replies(
+  public static @Nullable List<Reply> tryRun(
       LaneContext context,
       List<Invocation> commands,
       int database,
       Lookup lookup,
       RandomGenerator random) {
-    ReadSet reads = new ReadSet(context.cache);
+    ReadSet reads = new ReadSet(context.pageCache);
     List<Job> jobs = new ArrayList<>(commands.size());
     List<BatchKey> keys = new ArrayList<>();
     for (Invocation command : commands) {
@@ -43,21 +43,21 @@ public final class CachedRun {
     if (workspace.tier != ExecutionTier.LOOP) {
       return null;
     }
-    LaneRun run = new LaneRun(workspace, jobs, QuotaJudge.NONE);
+    LaneRun run = new LaneRun(workspace, jobs, QuotaChecker.NONE);
     run.run();
     if (run.jobsRun < jobs.size() || run.hasStopped() || workspace.isDiscarded()) {
       return null;
     }
     List<Reply> replies = new ArrayList<>(jobs.size());
     for (Job job : jobs) {
-      if (!job.result.independent
+      if (!job.result.independentOfCommit
           || job.result.denial != null
           || !job.result.undeclared.isEmpty()) {
         return null;
       }
       replies.add(job.result.reply);
     }
-    run.succeeded();
+    run.onSuccess();
     return replies;
   }
 }

@@ -45,21 +45,21 @@ final class CommitPlan {
   /**
    * Builds the plan from the keys that the batch has read and written.
    *
-   * @param contended the key that caused the most recent conflict, or null
+   * @param contendedKey the key that caused the most recent conflict, or null
    * @param messages the writes that publish the batch's Pub/Sub messages
    * @param notes the note for each key that has one
-   * @param makesRoom whether the writes free space, so that a group with a full disk should accept
+   * @param freesSpace whether the writes free space, so that a group with a full disk should accept
    *     them
    */
   CommitPlan(
       ReadSet reads,
-      @Nullable ByteString contended,
+      @Nullable ByteString contendedKey,
       List<Command> messages,
       Map<BatchKey, ByteString> notes,
-      boolean makesRoom) {
+      boolean freesSpace) {
     this.reads = reads;
     int primary = 0;
-    int primaryRank = -1;
+    int bestPriority = -1;
     for (BatchKey key : reads.keys()) {
       Command op = operation(key, true);
       if (op == null) {
@@ -67,14 +67,14 @@ final class CommitPlan {
       }
       op = notes.isEmpty() ? op : withNote(op, notes.get(key));
       writes |= !op.hasCheck();
-      validates |= key.checked;
-      checksAbsence |= key.checked && key.changeRevision == 0;
+      validates |= key.needsValidation;
+      checksAbsence |= key.needsValidation && key.changeRevision == 0;
       bytes += CommandOperation.of(op).bytes(op);
       edits += op.getPut().getEditsCount();
-      int rank = key.name.equals(contended) ? Integer.MAX_VALUE : rank(key, op);
-      if (rank > primaryRank) {
+      int priority = key.name.equals(contendedKey) ? Integer.MAX_VALUE : primaryPriority(key, op);
+      if (priority > bestPriority) {
         primary = ops.size();
-        primaryRank = rank;
+        bestPriority = priority;
       }
       ops.add(op);
     }
@@ -89,7 +89,7 @@ final class CommitPlan {
       writes = true;
       messages.forEach(op -> bytes += CommandOperation.of(op).bytes(op));
     }
-    if (makesRoom) {
+    if (freesSpace) {
       ops.replaceAll(op -> op.hasCheck() ? op : op.toBuilder().setMakesRoom(true).build());
     }
   }
@@ -98,17 +98,17 @@ final class CommitPlan {
     if (note == null) {
       return op;
     }
-    Command.Builder noted = op.toBuilder().setNote(note);
+    Command.Builder builder = op.toBuilder().setNote(note);
     if (op.hasCheck()) {
       // The batch created and deleted the key, and only a write can carry its events.
       Check absent = op.getCheck();
-      noted.setDelete(
+      builder.setDelete(
           Delete.newBuilder().setKey(absent.getKey()).setCondition(absent.getCondition()));
     }
-    return noted.build();
+    return builder.build();
   }
 
-  private static int rank(BatchKey key, Command op) {
+  private static int primaryPriority(BatchKey key, Command op) {
     return 2 * key.uses + (op.hasCheck() ? 0 : 1);
   }
 
@@ -121,7 +121,7 @@ final class CommitPlan {
   }
 
   /** Returns the error text if the transaction exceeds a limit, and otherwise null. */
-  @Nullable String excess(int maxBytes, int maxRecords) {
+  @Nullable String limitError(int maxBytes, int maxRecords) {
     if (ops.size() > TxnLimits.MAX_OPS || ops.size() + edits > maxRecords) {
       return EngineErrors.TOO_MANY_KEYS;
     }
@@ -140,24 +140,24 @@ final class CommitPlan {
    * validation.
    */
   boolean needsNoRequest() {
-    return !writes && (ops.isEmpty() || hasReadOneInstant());
+    return !writes && (ops.isEmpty() || hasReadSnapshot());
   }
 
-  KvRequest.Txn transaction(Claim owner) {
+  KvRequest.Txn transaction(Claim reservation) {
     if (writes) {
-      return KvRequest.Txn.ordered(ops, owner);
+      return KvRequest.Txn.ordered(ops, reservation);
     }
     // A single round of checks cannot detect that an absent key was created and deleted again.
-    return checksAbsence ? KvRequest.Txn.ordered(ops, null) : KvRequest.Txn.looseRead(ops, null);
+    return checksAbsence ? KvRequest.Txn.ordered(ops, null) : KvRequest.Txn.perGroupRead(ops, null);
   }
 
-  private boolean hasReadOneInstant() {
+  private boolean hasReadSnapshot() {
     int seen = 0;
     boolean snapshot = true;
     for (BatchKey key : reads.keys()) {
-      if (key.seen) {
+      if (key.observed) {
         seen++;
-        snapshot &= reads.isOfSnapshot(key);
+        snapshot &= reads.isFromSnapshot(key);
       }
     }
     return seen <= 1 || snapshot;
@@ -170,7 +170,7 @@ final class CommitPlan {
    * @param results the result of each operation, or empty if the response contains none
    * @param isLatest whether no later batch can have changed the keys
    */
-  void committed(LaneContext context, List<CommandResult> results, boolean isLatest) {
+  void onCommitted(LaneContext context, List<CommandResult> results, boolean isLatest) {
     for (int i = 0; i < ops.size(); i++) {
       Command op = ops.get(i);
       BatchKey key = reads.key(CommandOperation.of(op).key(op));
@@ -178,7 +178,7 @@ final class CommitPlan {
       long revision = results.isEmpty() ? 0 : results.get(i).getRevision();
       key.committedRevision = op.hasCheck() ? key.changeRevision : revision;
       if (!isLatest
-          || !key.checked
+          || !key.needsValidation
           || key.lacksValue()
           || op.hasTouch()
           || op.getPut().getTtlMillis() != 0
@@ -192,9 +192,9 @@ final class CommitPlan {
       if (key.version != null) {
         Map<Long, BatchKey.Edit> edits = key.version.edits();
         if (edits != null) {
-          edits.forEach((number, edit) -> cachePart(context.cache, key, number, edit.after()));
+          edits.forEach((number, edit) -> cachePart(context.pageCache, key, number, edit.after()));
         }
-        context.announce(key);
+        context.notifyKeyWritten(key);
       }
     }
   }
@@ -238,7 +238,7 @@ final class CommitPlan {
       return op;
     }
     BatchKey key = reads.key(op.getPut().getKey());
-    return key.checked && !key.mayKeepParts()
+    return key.needsValidation && !key.mayKeepParts()
         ? op.toBuilder().setPut(op.getPut().toBuilder().setKeepParts(false)).build()
         : null;
   }
@@ -247,7 +247,7 @@ final class CommitPlan {
    * Returns the operation for a key without its page edits. Large transactions use this form,
    * because they stage their pages separately.
    */
-  static Command withoutEdits(BatchKey key, @Nullable ByteString note) {
+  static Command operationWithoutEdits(BatchKey key, @Nullable ByteString note) {
     return withNote(Objects.requireNonNull(operation(key, false)), note);
   }
 
@@ -255,9 +255,11 @@ final class CommitPlan {
     BatchKey.Version version = key.version;
     Command.Builder op = Command.newBuilder();
     Condition condition =
-        key.checked ? Condition.newBuilder().setChangeRevisionIs(key.changeRevision).build() : null;
+        key.needsValidation
+            ? Condition.newBuilder().setChangeRevisionIs(key.changeRevision).build()
+            : null;
     Item item = key.current();
-    if (version == null || (item == null && key.checked && key.stored == null)) {
+    if (version == null || (item == null && key.needsValidation && key.stored == null)) {
       return condition == null
           ? null
           : op.setCheck(Check.newBuilder().setKey(key.name).setCondition(condition)).build();
@@ -291,7 +293,7 @@ final class CommitPlan {
     if (edits != null) {
       edits.forEach((number, edit) -> {
         if (!version.partsDropped() || !edit.after().isEmpty()) {
-          put.addEdits(smallest(number, edit));
+          put.addEdits(encodeEdit(number, edit));
         }
       });
     }
@@ -299,7 +301,7 @@ final class CommitPlan {
   }
 
   /** Encodes a page's edit as a diff, unless the whole content is smaller. */
-  private static PartEdit smallest(long number, BatchKey.Edit edit) {
+  private static PartEdit encodeEdit(long number, BatchKey.Edit edit) {
     PartEdit.Builder part = PartEdit.newBuilder().setNumber(number);
     if (edit.after().isEmpty()) {
       return part.setDelete(true).build();

@@ -51,18 +51,18 @@ final class Committer {
   Committer(LaneContext context) {
     this.context = context;
     this.suspendedUntilNanos = context.nanoTime();
-    this.singleKeyWrites = queue(writes -> SharedCommit.sendWrites(context, writes));
-    this.transactions = queue(this::sendTransactions);
+    this.singleKeyWrites = newQueue(writes -> SharedCommit.sendWrites(context, writes));
+    this.transactions = newQueue(this::sendTransactions);
   }
 
-  private GroupCommit<SharedCommit.Member> queue(Consumer<List<SharedCommit.Member>> send) {
+  private GroupCommit<SharedCommit.Member> newQueue(Consumer<List<SharedCommit.Member>> send) {
     return context.groupCommit(
         context.environment.loop(),
         members -> {
           try {
             send.accept(members);
-          } catch (RuntimeException bug) {
-            SharedCommit.fail(members, bug);
+          } catch (RuntimeException unexpected) {
+            SharedCommit.fail(members, unexpected);
           }
         });
   }
@@ -79,7 +79,8 @@ final class Committer {
         return enqueue(transactions, batch, plan.ops(), plan.bytes());
       }
     }
-    return context.router.execute(plan.transaction(batch.reservations.owner), context.call(batch));
+    return context.router.execute(
+        plan.transaction(batch.reservations.owner), context.callOptions(batch));
   }
 
   /**
@@ -95,7 +96,7 @@ final class Committer {
     boolean isHot = recentHashes[index] == hash && now - recentNanos[index] < HOT_KEY_NANOS;
     recentHashes[index] = hash;
     recentNanos[index] = now;
-    return isHot || !context.records.isUnclaimed(key);
+    return isHot || !context.recordCache.isUnreserved(key);
   }
 
   private boolean maySharePlan(CommitPlan plan) {
@@ -120,13 +121,13 @@ final class Committer {
     for (SharedCommit.Member member : members) {
       BitSet groups = new BitSet();
       member.keys().forEach(key -> groups.set(context.groupOf(key)));
-      SharingKey alike = new SharingKey(groups, member.batch().anyJob(Job::awaitsOutcome));
-      SharedCommit shared = open.get(alike);
+      SharingKey sharingKey = new SharingKey(groups, member.batch().anyJob(Job::awaitsOutcome));
+      SharedCommit shared = open.get(sharingKey);
       if (shared != null && !shared.accepts(member)) {
         shared.sendTransaction(context, this::suspendSharing);
-        open.remove(alike);
+        open.remove(sharingKey);
       }
-      open.computeIfAbsent(alike, _ -> new SharedCommit()).add(member);
+      open.computeIfAbsent(sharingKey, _ -> new SharedCommit()).add(member);
     }
     open.values().forEach(shared -> shared.sendTransaction(context, this::suspendSharing));
   }

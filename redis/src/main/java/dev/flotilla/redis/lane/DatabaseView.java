@@ -47,28 +47,28 @@ class DatabaseView implements KeyView {
   private BatchKey open(ByteString key, boolean write) {
     ByteString name = prefix.concat(key);
     if (access != null) {
-      access.require(name, write);
+      access.checkAccess(name, write);
     }
     BatchKey opened = access == null ? workspace.useInternal(name) : workspace.use(name);
     if (access == null && write) {
       // Validate the key at commit, because two balancers may change the same list of scripts.
-      opened.checked |= opened.isRead();
-      workspace.space.grows();
+      opened.needsValidation |= opened.isRead();
+      workspace.diskPolicy.recordInternalWrite();
     }
     if (access != null && access.trace != null) {
-      access.trace.open(opened, write);
+      access.trace.recordAccess(opened, write);
     } else {
       opened.hasUntracedWrite |= write;
     }
     return opened;
   }
 
-  private @Nullable Item look(BatchKey key) {
+  private @Nullable Item readItem(BatchKey key) {
     BatchKey.Version version = key.version;
     if (access != null || version != null) {
-      workspace.look(key);
+      workspace.recordRead(key);
     } else {
-      workspace.need(key);
+      workspace.requireLoaded(key);
     }
     Item item = key.current();
     return item == null || version == null || version.ttlMillis() == 0
@@ -80,13 +80,13 @@ class DatabaseView implements KeyView {
   public @Nullable Item get(ByteString key) {
     BatchKey source = open(key, false);
     if (source.lacksValue()) {
-      workspace.reads.wantValue(source);
-      workspace.missKey();
+      workspace.reads.requestValue(source);
+      workspace.recordKeyMiss();
     }
-    Item item = look(source);
+    Item item = readItem(source);
     if (access != null) {
-      access.lookedUp(item != null);
-      access.touched(item == null ? 0 : item.value().size());
+      access.recordLookup(item != null);
+      access.countBytes(item == null ? 0 : item.value().size());
     }
     return source.lacksValue() ? null : item;
   }
@@ -94,22 +94,23 @@ class DatabaseView implements KeyView {
   @Override
   public @Nullable ItemSummary peek(ByteString key) {
     BatchKey source = open(key, false);
-    Item item = look(source);
+    Item item = readItem(source);
     if (access != null) {
-      access.lookedUp(item != null);
+      access.recordLookup(item != null);
     }
     if (item == null) {
       return null;
     }
-    int valueBytes = source.lacksValue() ? source.leftOutBytes : item.value().size();
+    int valueBytes = source.lacksValue() ? source.omittedValueBytes : item.value().size();
     return new ItemSummary(item.type(), valueBytes, item.expiresAtMillis());
   }
 
   @Override
   public void put(ByteString key, KeyType type, ByteString value, long expiresAtMillis) {
     BatchKey target = open(key, true);
-    checkSize(touched(value));
-    Item item = isPast(expiresAtMillis) ? null : new Item(type, value, bounded(expiresAtMillis));
+    checkSize(countBytes(value));
+    Item item =
+        isPast(expiresAtMillis) ? null : new Item(type, value, clampExpiry(expiresAtMillis));
     workspace.writes.replace(target, item, 0);
   }
 
@@ -121,8 +122,8 @@ class DatabaseView implements KeyView {
   @Override
   public void update(ByteString key, KeyType type, ByteString value) {
     BatchKey target = open(key, true);
-    checkSize(touched(value));
-    Item old = look(target);
+    checkSize(countBytes(value));
+    Item old = readItem(target);
     if (old != null && old.type() != type) {
       throw CommandError.wrongType();
     }
@@ -133,7 +134,7 @@ class DatabaseView implements KeyView {
   @Override
   public void expire(ByteString key, long expiresAtMillis) {
     BatchKey target = open(key, true);
-    Item old = look(target);
+    Item old = readItem(target);
     if (old == null) {
       return;
     }
@@ -141,14 +142,14 @@ class DatabaseView implements KeyView {
       workspace.writes.replace(target, null, 0);
     } else {
       workspace.writes.change(
-          target, new Item(old.type(), old.value(), bounded(expiresAtMillis)), false);
+          target, new Item(old.type(), old.value(), clampExpiry(expiresAtMillis)), false);
     }
   }
 
   @Override
   public boolean delete(ByteString key) {
     BatchKey target = open(key, true);
-    boolean present = look(target) != null;
+    boolean present = readItem(target) != null;
     if (present) {
       workspace.writes.replace(target, null, 0);
     }
@@ -156,7 +157,7 @@ class DatabaseView implements KeyView {
   }
 
   /** Deletes the key without reading it. */
-  void erase(ByteString key) {
+  void deleteBlindly(ByteString key) {
     workspace.writes.replace(open(key, true), null, 0);
   }
 
@@ -164,7 +165,7 @@ class DatabaseView implements KeyView {
     return expiresAtMillis != 0 && expiresAtMillis <= now();
   }
 
-  private static long bounded(long expiresAtMillis) {
+  private static long clampExpiry(long expiresAtMillis) {
     return Math.min(expiresAtMillis, TxnLimits.MAX_EXPIRES_AT_MILLIS);
   }
 
@@ -182,36 +183,36 @@ class DatabaseView implements KeyView {
   @Override
   public @Nullable ByteString part(ByteString key, long number) {
     BatchKey owner = open(key, false);
-    look(owner);
-    ByteString part = known(owner, number);
-    return part == null ? lack(owner, number) : touched(part);
+    readItem(owner);
+    ByteString part = loadedPart(owner, number);
+    return part == null ? requestPart(owner, number) : countBytes(part);
   }
 
   @Override
   public @Nullable ByteString part(ByteString key, long number, long stamp) {
     BatchKey owner = open(key, false);
-    look(owner);
-    ByteString part = known(owner, number);
+    readItem(owner);
+    ByteString part = loadedPart(owner, number);
     if (part == null) {
-      part = cached(owner, number, stamp);
-      return part == null ? lack(owner, number) : touched(part);
+      part = cachedPart(owner, number, stamp);
+      return part == null ? requestPart(owner, number) : countBytes(part);
     }
     if (!PageCache.hasStamp(part, stamp)) {
       throw StaleRead.INSTANCE;
     }
-    return touched(part);
+    return countBytes(part);
   }
 
-  private ByteString touched(ByteString bytes) {
+  private ByteString countBytes(ByteString bytes) {
     if (access != null) {
-      access.touched(bytes.size());
+      access.countBytes(bytes.size());
     }
     return bytes;
   }
 
-  private @Nullable ByteString lack(BatchKey owner, long number) {
-    workspace.reads.want(source(owner), number);
-    workspace.miss();
+  private @Nullable ByteString requestPart(BatchKey owner, long number) {
+    workspace.reads.request(partSource(owner), number);
+    workspace.recordMiss();
     return null;
   }
 
@@ -219,7 +220,7 @@ class DatabaseView implements KeyView {
    * Returns the part as this run has written it, or else as it was read, or null if it is not
    * loaded.
    */
-  private static @Nullable ByteString known(BatchKey owner, long number) {
+  private static @Nullable ByteString loadedPart(BatchKey owner, long number) {
     BatchKey.Version version = owner.version;
     if (version != null) {
       Map<Long, BatchKey.Edit> edits = version.edits();
@@ -236,27 +237,27 @@ class DatabaseView implements KeyView {
    * Returns the key from which unloaded parts must be read, which differs from {@code owner} after
    * a copy.
    */
-  private static BatchKey source(BatchKey owner) {
+  private static BatchKey partSource(BatchKey owner) {
     return Objects.requireNonNull(owner.partsOwner());
   }
 
-  private @Nullable ByteString cached(BatchKey owner, long number, long stamp) {
-    return workspace.context.cache.get(source(owner).name, number, stamp);
+  private @Nullable ByteString cachedPart(BatchKey owner, long number, long stamp) {
+    return workspace.context.pageCache.get(partSource(owner).name, number, stamp);
   }
 
   @Override
   public void streamParts(ByteString key, long number, long stamp, Supplier<List<Long>> window) {
     BatchKey owner = open(key, false);
-    if (workspace.locking != null
-        && known(owner, number) == null
-        && cached(owner, number, stamp) == null) {
-      workspace.locking.awaitPages(source(owner), window.get());
+    if (workspace.lockingReader != null
+        && loadedPart(owner, number) == null
+        && cachedPart(owner, number, stamp) == null) {
+      workspace.lockingReader.awaitPages(partSource(owner), window.get());
     }
   }
 
   @Override
-  public boolean copyUnread(ByteString key, Item item, KeyView target, ByteString targetKey) {
-    if (workspace.locking == null || !(target instanceof DatabaseView view)) {
+  public boolean copyLazily(ByteString key, Item item, KeyView target, ByteString targetKey) {
+    if (workspace.lockingReader == null || !(target instanceof DatabaseView view)) {
       return false;
     }
     workspace.writes.copy(
@@ -272,16 +273,16 @@ class DatabaseView implements KeyView {
   @Override
   public void prefetchPart(ByteString key, long number) {
     BatchKey owner = open(key, false);
-    if (known(owner, number) == null) {
-      workspace.reads.want(source(owner), number);
+    if (loadedPart(owner, number) == null) {
+      workspace.reads.request(partSource(owner), number);
     }
   }
 
   @Override
   public void prefetchPart(ByteString key, long number, long stamp) {
     BatchKey owner = open(key, false);
-    if (known(owner, number) == null && cached(owner, number, stamp) == null) {
-      workspace.reads.want(source(owner), number);
+    if (loadedPart(owner, number) == null && cachedPart(owner, number, stamp) == null) {
+      workspace.reads.request(partSource(owner), number);
     }
   }
 
@@ -294,8 +295,8 @@ class DatabaseView implements KeyView {
           RedisLimit.VALUE_SIZE,
           "ERR an element may have at most " + max + " bytes with its field");
     }
-    look(owner);
-    workspace.writes.edit(owner, number, before, touched(after));
+    readItem(owner);
+    workspace.writes.edit(owner, number, before, countBytes(after));
   }
 
   @Override

@@ -1,8 +1,8 @@
 package dev.flotilla.redis.lane;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.client.routing.Persistence;
-import dev.flotilla.client.routing.TimePart;
+import dev.flotilla.client.routing.LatencyPhase;
+import dev.flotilla.client.routing.RetryPolicy;
 import dev.flotilla.client.routing.call.GroupCommit;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvAnswer.Failed;
@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  * loop.
  */
 public final class DirectSets {
-  private record Pending(
+  private record PendingSet(
       Invocation command,
       JobSource source,
       Consumer<JobResult> onResult,
@@ -45,7 +45,7 @@ public final class DirectSets {
   private final LaneContext context;
   private final LaneScheduler lanes;
   private final LoopLink link;
-  private final GroupCommit<Pending> queue;
+  private final GroupCommit<PendingSet> queue;
 
   public DirectSets(LaneContext context, LaneScheduler lanes, LoopLink link) {
     this.context = context;
@@ -66,14 +66,14 @@ public final class DirectSets {
         || !context.keysInUse.acquireIfFree(command.keys().getFirst())) {
       return false;
     }
-    Pending set = new Pending(command, source, onResult, new CompletableFuture<>());
+    PendingSet set = new PendingSet(command, source, onResult, new CompletableFuture<>());
     queue.add(set, set.answer);
     return true;
   }
 
   /** The SETs that are sent together, and their retry policy. */
-  private final class Request implements Persistence {
-    private final List<Pending> sets;
+  private final class Request implements RetryPolicy {
+    private final List<PendingSet> sets;
     private final BatchDeadline deadline = new BatchDeadline(context.router, context.nanoTime());
     private final JobResult success = new JobResult(0);
 
@@ -83,7 +83,7 @@ public final class DirectSets {
      */
     private final AtomicReferenceArray<@Nullable JobSource> unanswered;
 
-    Request(List<Pending> sets) {
+    Request(List<PendingSet> sets) {
       this.sets = sets;
       this.unanswered = new AtomicReferenceArray<>(sets.size());
       success.reply = Reply.OK;
@@ -92,23 +92,23 @@ public final class DirectSets {
 
     void send() {
       List<KvRequest.Write> writes = new ArrayList<>(sets.size());
-      for (Pending each : sets) {
+      for (PendingSet each : sets) {
         PlainSet set = Objects.requireNonNull(each.command.plainSet());
         Put.Builder put = Put.newBuilder().setKey(each.command.keys().getFirst());
         put.setValue(set.value()).setTtlMillis(set.ttlMillis());
         unanswered.set(writes.size(), each.source);
         writes.add(new KvRequest.Write(Command.newBuilder().setPut(put)));
       }
-      deadline.timer.enter(TimePart.COMMITTING, context.nanoTime());
-      var answers = context.router.executeAll(writes, context.call(this));
+      deadline.timer.enter(LatencyPhase.COMMITTING, context.nanoTime());
+      var answers = context.router.executeAll(writes, context.callOptions(this));
       for (int i = 0; i < sets.size(); i++) {
         int index = i;
-        Handover.then(answers.get(i), link.loop(), answer -> onAnswer(index, answer));
+        Handover.thenAccept(answers.get(i), link.loop(), answer -> onResponse(index, answer));
       }
     }
 
-    private void onAnswer(int index, KvAnswer answer) {
-      Pending set = sets.get(index);
+    private void onResponse(int index, KvAnswer answer) {
+      PendingSet set = sets.get(index);
       ByteString key = set.command.keys().getFirst();
       unanswered.set(index, null);
       set.answer.complete(answer);
@@ -119,7 +119,7 @@ public final class DirectSets {
             new Job(set.source, List.of(set.command), database, null, link.onLoop(set.onResult));
         link.toEngine().execute(() -> lanes.addFailed(job, failed, deadline.copy()));
       } else {
-        link.toEngine().execute(() -> announce(key));
+        link.toEngine().execute(() -> notifyKeyWritten(key));
         set.onResult.accept(success);
       }
     }
@@ -128,7 +128,7 @@ public final class DirectSets {
      * Invalidates the cached key and wakes the clients that are blocked on it. Runs on the engine
      * loop.
      */
-    private void announce(ByteString key) {
+    private void notifyKeyWritten(ByteString key) {
       context.events.batchEnded(1, 0);
       context.speculation.forget(key);
       context.waiters.changed(key, KeyType.STRING);
@@ -139,24 +139,24 @@ public final class DirectSets {
      * sent their SET again.
      */
     @Override
-    public boolean mayRepeat(boolean inDoubt) {
-      deadline.noteFailure();
+    public boolean mayRetry(boolean inDoubt) {
+      deadline.recordFailure();
       Stream<JobSource> waiting =
           IntStream.range(0, sets.size()).mapToObj(unanswered::get).filter(Objects::nonNull);
-      return !deadline.keepsFailing(context.nanoTime())
+      return !deadline.isFailingPersistently(context.nanoTime())
           || (inDoubt
               ? !waiting.allMatch(JobSource::hasEndedInput)
               : waiting.noneMatch(JobSource::hasEndedInput));
     }
 
     @Override
-    public void waited(TimePart part, int group, long fromNanos, long toNanos) {
-      deadline.noteWait(part, group, fromNanos, toNanos);
+    public void onWait(LatencyPhase phase, int group, long fromNanos, long toNanos) {
+      deadline.recordWait(phase, group, fromNanos, toNanos);
     }
 
     @Override
-    public void beganAgain() {
-      deadline.timer.beganAgain();
+    public void onRetry() {
+      deadline.timer.onRetry();
     }
   }
 }

@@ -19,7 +19,7 @@ import dev.flotilla.redis.runtime.ClusterTimeouts;
 import dev.flotilla.redis.runtime.Handover;
 import dev.flotilla.redis.syntax.Integers;
 import dev.flotilla.redis.tree.LiveHashes;
-import dev.flotilla.redis.view.KeyRights;
+import dev.flotilla.redis.view.KeyPermissions;
 import dev.flotilla.redis.view.RedisKeys;
 import dev.flotilla.text.OneLine;
 import java.util.HashSet;
@@ -46,11 +46,11 @@ public final class FieldReclaimer {
   private static final long MIN_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
   private static final long TICK_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final long IDLE_PAUSE_MILLIS = 10_000;
-  private static final int PAGE_KEYS = 64;
-  private static final int MAX_BUSY_KEYS = 4 * PAGE_KEYS;
+  private static final int KEYS_PER_PAGE = 64;
+  private static final int MAX_BUSY_KEYS = 4 * KEYS_PER_PAGE;
 
   /** The number of fields to remove per page of keys, divided evenly among the page's jobs. */
-  private static final int PAGE_FIELDS = 1_024;
+  private static final int FIELDS_PER_PAGE = 1_024;
 
   private static final ByteString NAME = ByteString.copyFromUtf8("RECLAIM");
 
@@ -107,9 +107,9 @@ public final class FieldReclaimer {
    * Reports that a key will have expired fields after the given delay. Any thread may call this
    * method.
    */
-  public void expect(ByteString key, long inMillis) {
+  public void expectExpiry(ByteString key, long delayMillis) {
     GroupPoller poller =
-        inMillis > 2 * IDLE_PAUSE_MILLIS ? null : pollers.get(context.groupOf(key));
+        delayMillis > 2 * IDLE_PAUSE_MILLIS ? null : pollers.get(context.groupOf(key));
     if (poller != null
         && !poller.hasNearDeadline.get()
         && !poller.hasNearDeadline.getAndSet(true)) {
@@ -119,9 +119,10 @@ public final class FieldReclaimer {
 
   private CompletableFuture<Reply> reclaim(ByteString key, int fields) {
     int database = RedisKeys.databaseOf(key);
-    List<ByteString> words =
+    List<ByteString> arguments =
         List.of(NAME, key.substring(RedisKeys.prefix(database).size()), Integers.format(fields));
-    Invocation command = new Invocation(RECLAIM, words, KeyRights.ALL, List.of(key), false, null);
+    Invocation command =
+        new Invocation(RECLAIM, arguments, KeyPermissions.ALL, List.of(key), false, null);
     CompletableFuture<Reply> reply = new CompletableFuture<>();
     JobSource source = new JobSource();
     source.isReclaimer = true;
@@ -165,7 +166,7 @@ public final class FieldReclaimer {
       long atNanos = now + delayNanos;
       pollAtNanos = atNanos;
       if (!isBusy && delayNanos <= TICK_NANOS) {
-        context.after(
+        context.schedule(
             delayNanos,
             () -> {
               if (!isBusy && pollAtNanos == atNanos && equals(pollers.get(group))) {
@@ -183,13 +184,13 @@ public final class FieldReclaimer {
         hasNearDeadline.set(false);
         hasBacklog = false;
       }
-      ListDueKeys list = ListDueKeys.newBuilder().setFrom(cursor).setLimit(PAGE_KEYS).build();
-      Handover.then(
+      ListDueKeys list = ListDueKeys.newBuilder().setFrom(cursor).setLimit(KEYS_PER_PAGE).build();
+      Handover.thenAccept(
           context.router.execute(
-              new KvRequest.DueKeys(group, list), ClusterTimeouts.call(context.router)),
+              new KvRequest.DueKeys(group, list), ClusterTimeouts.callOptions(context.router)),
           context.environment.loop(),
           answer -> {
-            if (answer instanceof KvAnswer.Due due) {
+            if (answer instanceof KvAnswer.DueKeys due) {
               reclaimAll(due.page(), startNanos);
             } else {
               pause(TICK_NANOS);
@@ -212,14 +213,14 @@ public final class FieldReclaimer {
           CompletableFuture.allOf(
                   keys.stream()
                       .map(key ->
-                          reclaim(key, PAGE_FIELDS / keys.size())
-                              .thenAccept(reply -> ended(key, reply)))
+                          reclaim(key, FIELDS_PER_PAGE / keys.size())
+                              .thenAccept(reply -> onJobFinished(key, reply)))
                       .toArray(CompletableFuture<?>[]::new))
               .thenApply(_ -> true);
       if (!keys.isEmpty()) {
-        context.after(TICK_NANOS, () -> done.complete(false));
+        context.schedule(TICK_NANOS, () -> done.complete(false));
       }
-      Handover.then(
+      Handover.thenAccept(
           done,
           context.environment.loop(),
           _ -> {
@@ -228,13 +229,13 @@ public final class FieldReclaimer {
           });
     }
 
-    private void ended(ByteString key, Reply reply) {
+    private void onJobFinished(ByteString key, Reply reply) {
       hasBacklog |= reply.equals(Reply.ONE);
       if (!(reply instanceof Reply.Failure failure)) {
         busyKeys.remove(key);
         return;
       }
-      context.after(TICK_NANOS, () -> busyKeys.remove(key));
+      context.schedule(TICK_NANOS, () -> busyKeys.remove(key));
       if (failure.text().toStringUtf8().startsWith("ERR") && warnings.isDue()) {
         LOG.warn(
             "the expired fields of {} cannot be removed: {}",
@@ -243,9 +244,10 @@ public final class FieldReclaimer {
       }
     }
 
-    private long pauseAfter(DueKeyPage page, long tookNanos) {
+    private long pauseAfter(DueKeyPage page, long elapsedNanos) {
       if (hasBacklog || !cursor.isEmpty()) {
-        return Math.min(tookNanos, MIN_PAUSE_NANOS); // The pause leaves time for client commands.
+        return Math.min(
+            elapsedNanos, MIN_PAUSE_NANOS); // The pause leaves time for client commands.
       }
       if (hasNearDeadline.get() || page.getKeysCount() > 0) {
         return MIN_PAUSE_NANOS;

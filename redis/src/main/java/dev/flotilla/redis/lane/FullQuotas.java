@@ -19,14 +19,14 @@ import org.jspecify.annotations.Nullable;
  * even a checked commit is <i>overfull</i>.
  */
 final class FullQuotas {
-  private static final long TRUSTED_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long REJECTION_TTL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  enum Fill {
+  enum QuotaState {
     FULL,
     OVERFULL
   }
 
-  private record Refusal(Fill fill, long nanos) {}
+  private record Rejection(QuotaState state, long nanos) {}
 
   /**
    * Tracks how elements move between queues, to recognize the consumers that a full quota still
@@ -35,7 +35,7 @@ final class FullQuotas {
   final QueueFlows flows;
 
   /** The latest rejection for each quota prefix, oldest first. */
-  private final LinkedHashMap<ByteString, Refusal> refusals = new LinkedHashMap<>();
+  private final LinkedHashMap<ByteString, Rejection> rejections = new LinkedHashMap<>();
 
   private final LongSupplier nanoTime;
 
@@ -48,7 +48,7 @@ final class FullQuotas {
    * Returns the prefix of the quota that rejected a commit, or null if the response is not a quota
    * rejection.
    */
-  static @Nullable ByteString refusing(KvAnswer answer) {
+  static @Nullable ByteString rejectingQuota(KvAnswer answer) {
     KvAnswer cause = answer instanceof KvAnswer.OpFailed failed ? failed.cause() : answer;
     return cause instanceof KvAnswer.Failed failed && failed.code() == FailureCode.QUOTA_EXCEEDED
         ? QuotaLimits.prefixIn(failed.message())
@@ -59,27 +59,28 @@ final class FullQuotas {
    * Records that a quota rejected a commit which had been checked against the given quotas, and
    * returns the quotas to check the next attempt against.
    */
-  Map<ByteString, Fill> afterRefusal(ByteString prefix, Map<ByteString, Fill> judgedBy) {
-    Fill fill = judgedBy.containsKey(prefix) ? Fill.OVERFULL : Fill.FULL;
-    refusals.putLast(prefix, new Refusal(fill, nanoTime.getAsLong()));
-    return with(judgedBy);
+  Map<ByteString, QuotaState> recordRejection(
+      ByteString prefix, Map<ByteString, QuotaState> checkedQuotas) {
+    QuotaState state = checkedQuotas.containsKey(prefix) ? QuotaState.OVERFULL : QuotaState.FULL;
+    rejections.putLast(prefix, new Rejection(state, nanoTime.getAsLong()));
+    return mergeWith(checkedQuotas);
   }
 
   /**
    * Returns the quotas that are known to be full, merged with the given ones. Overfull takes
    * precedence over full.
    */
-  Map<ByteString, Fill> with(Map<ByteString, Fill> others) {
-    while (!refusals.isEmpty()
-        && nanoTime.getAsLong() - refusals.firstEntry().getValue().nanos >= TRUSTED_NANOS) {
-      refusals.pollFirstEntry();
+  Map<ByteString, QuotaState> mergeWith(Map<ByteString, QuotaState> others) {
+    while (!rejections.isEmpty()
+        && nanoTime.getAsLong() - rejections.firstEntry().getValue().nanos >= REJECTION_TTL_NANOS) {
+      rejections.pollFirstEntry();
     }
-    if (refusals.isEmpty()) {
+    if (rejections.isEmpty()) {
       return others;
     }
-    Map<ByteString, Fill> all = new LinkedHashMap<>(others);
-    refusals.forEach(
-        (prefix, last) -> all.merge(prefix, last.fill, (a, b) -> a == Fill.OVERFULL ? a : b));
+    Map<ByteString, QuotaState> all = new LinkedHashMap<>(others);
+    rejections.forEach((prefix, last) ->
+        all.merge(prefix, last.state, (a, b) -> a == QuotaState.OVERFULL ? a : b));
     return all;
   }
 }

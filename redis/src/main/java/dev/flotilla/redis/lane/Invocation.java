@@ -5,7 +5,7 @@ import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.KeyPositions;
 import dev.flotilla.redis.command.PlainSet;
-import dev.flotilla.redis.view.KeyRights;
+import dev.flotilla.redis.view.KeyPermissions;
 import dev.flotilla.redis.view.RedisKeys;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,32 +22,36 @@ import org.jspecify.annotations.Nullable;
 public record Invocation(
     CommandSpec spec,
     List<ByteString> arguments,
-    KeyRights rights,
+    KeyPermissions permissions,
     List<ByteString> keys,
     boolean local,
     @Nullable PlainSet plainSet) {
 
   public static Invocation of(
-      CommandSpec spec, List<ByteString> arguments, int database, KeyRights rights, int maxValue) {
-    List<ByteString> named = spec.keys(arguments);
-    List<ByteString> keys = new ArrayList<>(named.size());
-    for (ByteString key : named) {
+      CommandSpec spec,
+      List<ByteString> arguments,
+      int database,
+      KeyPermissions permissions,
+      int maxValueBytes) {
+    List<ByteString> clientKeys = spec.keys(arguments);
+    List<ByteString> keys = new ArrayList<>(clientKeys.size());
+    for (ByteString key : clientKeys) {
       keys.add(RedisKeys.of(database, key));
     }
     return new Invocation(
-        spec, arguments, rights, keys, false, PlainSet.parse(spec, arguments, maxValue));
+        spec, arguments, permissions, keys, false, PlainSet.parse(spec, arguments, maxValueBytes));
   }
 
   public static Invocation local(CommandSpec spec, List<ByteString> arguments) {
-    return new Invocation(spec, arguments, KeyRights.ALL, List.of(), true, null);
+    return new Invocation(spec, arguments, KeyPermissions.ALL, List.of(), true, null);
   }
 
   /**
    * Returns a copy with the caller's current permissions, which may have changed since the command
    * was received.
    */
-  public Invocation withRights(KeyRights present) {
-    return new Invocation(spec, arguments, present, keys, local, plainSet);
+  public Invocation withPermissions(KeyPermissions current) {
+    return new Invocation(spec, arguments, current, keys, local, plainSet);
   }
 
   /**
@@ -61,7 +65,7 @@ public record Invocation(
   }
 
   /** Returns whether the command overwrites its keys without reading them. */
-  boolean isBlind() {
+  boolean isBlindWrite() {
     return plainSet != null || spec.has(CommandFlag.BLIND_WRITE);
   }
 
@@ -73,10 +77,10 @@ public record Invocation(
   public @Nullable ByteString forbiddenKey() {
     boolean writesAny = false;
     for (ByteString key : keys) {
-      if (writes() && rights.mayWrite(key)) {
+      if (writes() && permissions.mayWrite(key)) {
         writesAny = true;
-      } else if (!rights.mayRead(key)
-          && !(spec.has(CommandFlag.RUNS_SCRIPT) && rights.mayWrite(key))) {
+      } else if (!permissions.mayRead(key)
+          && !(spec.has(CommandFlag.RUNS_SCRIPT) && permissions.mayWrite(key))) {
         return key;
       }
     }

@@ -1,13 +1,13 @@
 package dev.flotilla.redis.lane;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.client.routing.PartTimer;
+import dev.flotilla.client.routing.PhaseTimer;
 import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.CommandOutcome;
 import dev.flotilla.redis.runtime.EngineEvents;
-import dev.flotilla.redis.view.KeyRights;
+import dev.flotilla.redis.view.KeyPermissions;
 import dev.flotilla.redis.view.LimitExceeded;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -29,7 +29,7 @@ public final class Job {
    * The maximum number of arguments of a job that runs on the event loop. A larger job would block
    * the loop for too long.
    */
-  private static final int MAX_WORDS_ON_LOOP = 4096;
+  private static final int MAX_ARGUMENTS_ON_LOOP = 4096;
 
   private static final int ARGUMENT_OVERHEAD_BYTES = 48;
   private static final int COMMAND_OVERHEAD_BYTES = 96;
@@ -49,7 +49,7 @@ public final class Job {
 
   final long bytes;
   final boolean runsScript;
-  private final int words;
+  private final int argumentCount;
   private final boolean mayWrite;
   private final Consumer<JobResult> onResult;
 
@@ -60,7 +60,7 @@ public final class Job {
    * The keys that have been blocked continuously by stalled (slow) batches since the lane first
    * deferred this job.
    */
-  @Nullable List<Lane.Assignment> firstObstacles;
+  @Nullable List<Lane.Assignment> initialBlockers;
 
   /** The random seed, which gives a command such as SPOP the same numbers in each run. */
   long seed;
@@ -83,7 +83,7 @@ public final class Job {
    * Whether the job's scripts run without being stored for EVALSHA, because of a full disk or too
    * many keys.
    */
-  boolean storesNoScripts;
+  boolean skipsScriptStorage;
 
   boolean missedCache;
   boolean hasBlocked;
@@ -101,7 +101,7 @@ public final class Job {
   private Set<JobResult.Access> audited = Set.of();
   private Set<String> auditedDeletions = Set.of();
   private long pipelineStart;
-  private long number;
+  private long commandNumber;
 
   /**
    * Creates a job.
@@ -127,21 +127,22 @@ public final class Job {
       commands.forEach(command -> all.addAll(command.keys()));
       keys = List.copyOf(all);
     }
-    int words = 0;
+    int argumentCount = 0;
     long size = 0;
     boolean script = false;
     boolean writes = false;
     for (Invocation command : commands) {
-      words += command.arguments().size();
+      argumentCount += command.arguments().size();
       size += command.bytes();
       script |= command.spec().has(CommandFlag.RUNS_SCRIPT);
       writes |= command.writes() || command.spec().has(CommandFlag.MAY_WRITE);
     }
     this.bytes = size;
-    this.words = words;
+    this.argumentCount = argumentCount;
     this.runsScript = script;
     this.mayWrite = writes;
-    this.tier = script || words > MAX_WORDS_ON_LOOP ? ExecutionTier.BRIEF : ExecutionTier.LOOP;
+    this.tier =
+        script || argumentCount > MAX_ARGUMENTS_ON_LOOP ? ExecutionTier.BRIEF : ExecutionTier.LOOP;
   }
 
   /**
@@ -151,7 +152,7 @@ public final class Job {
    */
   public Job inPipeline(long firstCommand, long ownCommand) {
     pipelineStart = firstCommand;
-    number = ownCommand;
+    commandNumber = ownCommand;
     return this;
   }
 
@@ -169,7 +170,7 @@ public final class Job {
 
   private boolean followsRefusal() {
     long refused = source.refusedCommand;
-    return pipelineStart <= refused && refused < number;
+    return pipelineStart <= refused && refused < commandNumber;
   }
 
   /**
@@ -194,7 +195,7 @@ public final class Job {
   /** Returns the estimated heap size of the arguments. */
   long heapBytes() {
     return bytes
-        + (long) words * ARGUMENT_OVERHEAD_BYTES
+        + (long) argumentCount * ARGUMENT_OVERHEAD_BYTES
         + (long) commands.size() * COMMAND_OVERHEAD_BYTES;
   }
 
@@ -222,7 +223,7 @@ public final class Job {
     return isolated || tier.isLengthy();
   }
 
-  boolean isCompound() {
+  boolean isMultiOrScript() {
     return watched != null || runsScript;
   }
 
@@ -232,7 +233,7 @@ public final class Job {
 
   /** Returns whether the job is a single read-only command, which a commit need not validate. */
   boolean isPlainRead() {
-    return isProbe || (!isCompound() && !commands.getFirst().writes());
+    return isProbe || (!isMultiOrScript() && !commands.getFirst().writes());
   }
 
   boolean mayWrite() {
@@ -250,7 +251,7 @@ public final class Job {
     }
     for (String operation : result.massDeletions) {
       if (!auditedDeletions.contains(operation)
-          && !commands.getFirst().rights().auditMassDeletion(operation)) {
+          && !commands.getFirst().permissions().auditMassDeletion(operation)) {
         auditFailed = true;
       }
     }
@@ -269,21 +270,21 @@ public final class Job {
         .forEach(
             use -> lines.computeIfAbsent(use.command(), _ -> new LinkedHashSet<>()).add(use.key()));
     audited = result.undeclared;
-    KeyRights rights = commands.getFirst().rights();
+    KeyPermissions permissions = commands.getFirst().permissions();
     auditFailed =
         !lines.entrySet().stream()
-            .allMatch(line -> rights.audit(line.getKey(), List.copyOf(line.getValue())));
+            .allMatch(line -> permissions.audit(line.getKey(), List.copyOf(line.getValue())));
   }
 
   /** Replaces the result of the latest run with the given reply. */
-  void answer(Reply reply, CommandOutcome outcome) {
+  void setReply(Reply reply, CommandOutcome outcome) {
     result = new JobResult(database);
     result.reply = reply;
     result.outcome = outcome;
   }
 
-  void exceed(LimitExceeded limit) {
-    answer(limit.reply(), CommandOutcome.ANSWERED);
+  void failWithLimit(LimitExceeded limit) {
+    setReply(limit.reply(), CommandOutcome.ANSWERED);
     result.exceeded = limit;
   }
 
@@ -303,9 +304,9 @@ public final class Job {
   }
 
   /** Delivers the result to the connection. */
-  void end(PartTimer timer) {
-    if (number > 0 && result.endsPipeline(source) && !followsRefusal()) {
-      source.refusedCommand = number;
+  void complete(PhaseTimer timer) {
+    if (commandNumber > 0 && result.endsPipeline(source) && !followsRefusal()) {
+      source.refusedCommand = commandNumber;
     }
     result.timer = timer;
     onResult.accept(result);

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.runtime.EngineErrors;
 import dev.flotilla.redis.view.CommandError;
-import dev.flotilla.redis.view.KeyRights;
+import dev.flotilla.redis.view.KeyPermissions;
 import dev.flotilla.redis.view.NeedsMoreTime;
 import java.util.LinkedHashSet;
 import java.util.Objects;
@@ -23,7 +23,7 @@ final class JobAccess {
    */
   @Nullable JobTrace trace;
 
-  KeyRights rights = KeyRights.ALL;
+  KeyPermissions permissions = KeyPermissions.ALL;
   boolean countsLookups;
   long bytesTouched;
 
@@ -48,7 +48,7 @@ final class JobAccess {
   void begin(Invocation next) {
     command = next;
     declaredKeys = null;
-    rights = next.rights();
+    permissions = next.permissions();
   }
 
   /**
@@ -59,22 +59,22 @@ final class JobAccess {
     if (trace == null) {
       trace = new JobTrace(workspace, job);
     }
-    KeyRights ofCaller = rights;
-    rights = KeyRights.ALL;
+    KeyPermissions callerPermissions = permissions;
+    permissions = KeyPermissions.ALL;
     try {
       write.run();
     } finally {
-      rights = ofCaller;
+      permissions = callerPermissions;
     }
-    workspace.space.noteExpiry();
-    trace.fieldsExpired(key);
+    workspace.diskPolicy.recordExpiry();
+    trace.recordFieldExpiry(key);
   }
 
-  void require(ByteString name, boolean write) {
-    if (!(write ? rights.mayWrite(name) : rights.mayRead(name))) {
+  void checkAccess(ByteString name, boolean write) {
+    if (!(write ? permissions.mayWrite(name) : permissions.mayRead(name))) {
       throw deny(name, write, EngineErrors.NO_PERMISSION);
     }
-    if (rights.isAudited(write)) {
+    if (permissions.isAudited(write)) {
       if (declaredKeys == null) {
         declaredKeys = new LinkedHashSet<>(Objects.requireNonNull(command).keys());
       }
@@ -85,8 +85,8 @@ final class JobAccess {
     }
   }
 
-  void require(KeyInterval keys, boolean write) {
-    if (!(write ? rights.mayWrite(keys) : rights.mayRead(keys))) {
+  void checkAccess(KeyInterval keys, boolean write) {
+    if (!(write ? permissions.mayWrite(keys) : permissions.mayRead(keys))) {
       throw deny(keys.start(), write, EngineErrors.NO_PERMISSION);
     }
   }
@@ -105,15 +105,15 @@ final class JobAccess {
   /**
    * Counts processed bytes, and aborts the run if the job must restart on a thread for longer work.
    */
-  void touched(long bytes) {
+  void countBytes(long bytes) {
     bytesTouched += bytes;
     if (bytesTouched > workspace.tier.maxBytes) {
       throw NeedsMoreTime.INSTANCE;
     }
   }
 
-  void lookedUp(boolean found) {
-    workspace.hits += countsLookups && found ? 1 : 0;
-    workspace.misses += countsLookups && !found ? 1 : 0;
+  void recordLookup(boolean found) {
+    workspace.keyspaceHits += countsLookups && found ? 1 : 0;
+    workspace.keyspaceMisses += countsLookups && !found ? 1 : 0;
   }
 }

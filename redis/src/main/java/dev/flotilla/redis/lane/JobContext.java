@@ -56,13 +56,13 @@ final class JobContext extends DatabaseView implements CommandContext {
   private final Job job;
   private final JobResult result;
   private final JobAccess access;
-  private final QuotaJudge quotas;
+  private final QuotaChecker quotas;
   private @Nullable RandomGenerator random;
   private final @Nullable ReplyPredictor predictor;
   private boolean inScript;
   private long startNanos;
 
-  JobContext(BatchWorkspace workspace, Job job, JobAccess access, QuotaJudge quotas) {
+  JobContext(BatchWorkspace workspace, Job job, JobAccess access, QuotaChecker quotas) {
     super(workspace, RedisKeys.prefix(job.database), access);
     this.job = job;
     this.result = job.result;
@@ -78,7 +78,7 @@ final class JobContext extends DatabaseView implements CommandContext {
    * @throws RunAborted if the job must have no effect
    */
   Reply run() {
-    startNanos = job.isCompound() ? workspace.context.nanoTime() : 0;
+    startNanos = job.isMultiOrScript() ? workspace.context.nanoTime() : 0;
     Map<ByteString, Long> watched = job.watched;
     if (watched == null) {
       return run(job.commands.getFirst());
@@ -87,7 +87,7 @@ final class JobContext extends DatabaseView implements CommandContext {
       return Reply.NULL_ARRAY;
     }
     List<Reply> replies = new ArrayList<>(job.commands.size());
-    MultiReplies room = new MultiReplies();
+    MultiReplies replySize = new MultiReplies();
 
     for (Invocation command : job.commands) {
       if (checkTime() > TimeUnit.SECONDS.toNanos(MAX_MULTI_SECONDS) && workspace.memory == null) {
@@ -96,9 +96,9 @@ final class JobContext extends DatabaseView implements CommandContext {
             "ERR a MULTI may compute for at most " + MAX_MULTI_SECONDS + " seconds");
       }
       replies.add(command.local() ? Reply.NULL : run(command));
-      boolean fits = room.add(replies.getLast());
+      boolean fits = replySize.add(replies.getLast());
       if (workspace.memory != null) {
-        workspace.memory.setReplyBytes(room.bytes());
+        workspace.memory.setReplyBytes(replySize.bytes());
       } else if (!fits) {
         throw limits().exceeded(MultiReplies.TOO_LARGE);
       }
@@ -116,7 +116,7 @@ final class JobContext extends DatabaseView implements CommandContext {
       throw NeedsMoreTime.INSTANCE;
     }
     if (workspace.memory != null && nanos > LargeAttempt.MAX_IDLE_NANOS) {
-      throw BatchWorkspace.outOfTime();
+      throw BatchWorkspace.timeLimitExceeded();
     }
     return nanos;
   }
@@ -125,13 +125,13 @@ final class JobContext extends DatabaseView implements CommandContext {
     List<BatchKey> keys = new ArrayList<>(watched.size());
     for (Map.Entry<ByteString, Long> entry : watched.entrySet()) {
       BatchKey key = workspace.use(entry.getKey());
-      workspace.need(key);
+      workspace.requireLoaded(key);
       if (key.version != null || (key.isRead() && key.changeRevision != entry.getValue())) {
         return true;
       }
       keys.add(key);
     }
-    keys.forEach(workspace::look);
+    keys.forEach(workspace::recordRead);
     return false;
   }
 
@@ -151,14 +151,14 @@ final class JobContext extends DatabaseView implements CommandContext {
       return Reply.error("ERR the command '" + spec.name() + "' cannot be used here");
     }
     access.countsLookups = spec.has(CommandFlag.READONLY) && !spec.has(CommandFlag.RUNS_SCRIPT);
-    workspace.space.note(spec, inScript);
+    workspace.diskPolicy.recordCommand(spec, inScript);
     WriteBuffer.Savepoint start = workspace.writes.savepoint();
     boolean waits = workspace.beginCommand() && !spec.has(CommandFlag.RUNS_SCRIPT);
     Reply reply =
         waits
-            ? handleWithWaits(handler, arguments, set, start)
+            ? handleWithBlockingReads(handler, arguments, set, start)
             : handle(handler, arguments, set, start);
-    quotas.note(spec, workspace, start);
+    quotas.recordCommand(spec, workspace, start);
     if (access.trace != null && !(reply instanceof Reply.Failure)) {
       access.trace.end(spec, arguments, database());
     }
@@ -182,24 +182,24 @@ final class JobContext extends DatabaseView implements CommandContext {
       return Reply.OK;
     } catch (CommandError e) {
       workspace.writes.rollBack(start);
-      forgetTrace();
+      resetCommandTrace();
       if (result.exceededByCommand == null) {
         result.exceededByCommand = e.exceeded();
       }
       return e.reply();
     } catch (NotReadYet e) {
-      if (!workspace.isDiscarded() || workspace.isInterrupted()) {
+      if (!workspace.isDiscarded() || workspace.hasReadFailed()) {
         throw e;
       }
       workspace.writes.rollBack(start);
-      forgetTrace();
+      resetCommandTrace();
       return NOT_READ;
     } finally {
       workspace.endCommand();
     }
   }
 
-  private void forgetTrace() {
+  private void resetCommandTrace() {
     if (access.trace != null) {
       access.trace.begin(false);
     }
@@ -209,7 +209,7 @@ final class JobContext extends DatabaseView implements CommandContext {
    * Runs one command, and repeats it after blocking on missing records, so that the enclosing MULTI
    * or script need not restart.
    */
-  private Reply handleWithWaits(
+  private Reply handleWithBlockingReads(
       CommandHandler handler,
       List<ByteString> arguments,
       @Nullable PlainSet set,
@@ -278,27 +278,28 @@ final class JobContext extends DatabaseView implements CommandContext {
     if (spec == null) {
       return null;
     }
-    if (spec.has(CommandFlag.MASS_DELETION) && !access.rights.mayMassDelete()) {
+    if (spec.has(CommandFlag.MASS_DELETION) && !access.permissions.mayMassDelete()) {
       return false;
     }
     return !spec.accepts(arguments.size())
-        || Invocation.of(spec, arguments, database(), access.rights, maxValueBytes()).forbiddenKey()
+        || Invocation.of(spec, arguments, database(), access.permissions, maxValueBytes())
+                .forbiddenKey()
             == null;
   }
 
   @Override
   public void requireInternalWrite(ByteString key) {
-    access.require(RedisKeys.ROOT.concat(key), true);
+    access.checkAccess(RedisKeys.ROOT.concat(key), true);
   }
 
   @Override
   public void requireInternalRead(ByteString key) {
-    access.require(RedisKeys.ROOT.concat(key), false);
+    access.checkAccess(RedisKeys.ROOT.concat(key), false);
   }
 
   @Override
   public void requireMassDeletion(String command) {
-    if (!access.rights.mayMassDelete()) {
+    if (!access.permissions.mayMassDelete()) {
       throw access.deny(prefix, true, EngineErrors.massDeletionDenied(command));
     }
   }
@@ -311,17 +312,17 @@ final class JobContext extends DatabaseView implements CommandContext {
 
   @Override
   public String user() {
-    return access.rights.user();
+    return access.permissions.user();
   }
 
   @Override
   public boolean storesNoScripts() {
-    return job.storesNoScripts;
+    return job.skipsScriptStorage;
   }
 
   @Override
   public void allowOnFullDisk() {
-    workspace.space.allowScript();
+    workspace.diskPolicy.allowScriptGrowth();
   }
 
   @Override
@@ -331,7 +332,7 @@ final class JobContext extends DatabaseView implements CommandContext {
 
   @Override
   public void charge(long bytes) {
-    access.touched(bytes);
+    access.countBytes(bytes);
   }
 
   @Override
@@ -345,7 +346,7 @@ final class JobContext extends DatabaseView implements CommandContext {
     Map<ByteString, Long> revisions = new LinkedHashMap<>();
     for (ByteString name : keys) {
       BatchKey key = workspace.use(RedisKeys.of(database(), name));
-      workspace.need(key);
+      workspace.requireLoaded(key);
       revisions.put(key.name, key.changeRevision);
     }
     result.revisions = revisions;
@@ -411,8 +412,8 @@ final class JobContext extends DatabaseView implements CommandContext {
 
   @Override
   public Reply block(
-      List<ByteString> keys, long timeoutMillis, Reply onTimeout, List<ByteString> again) {
-    return blockInGroup(null, keys, timeoutMillis, onTimeout, again);
+      List<ByteString> keys, long timeoutMillis, Reply onTimeout, List<ByteString> retryArguments) {
+    return blockInGroup(null, keys, timeoutMillis, onTimeout, retryArguments);
   }
 
   @Override
@@ -421,22 +422,23 @@ final class JobContext extends DatabaseView implements CommandContext {
       List<ByteString> keys,
       long timeoutMillis,
       Reply onTimeout,
-      List<ByteString> again) {
+      List<ByteString> retryArguments) {
     if (mayBlock()) {
       KeyType type = Objects.requireNonNull(job.commands.getFirst().spec().awaitedType());
       // Reuse the job's key list where possible to save memory, because idle clients may block on
       // many keys.
       List<ByteString> stored =
           keys.size() == job.keys.size() ? job.keys : keys.stream().map(prefix::concat).toList();
-      result.unserved = new JobResult.Unserved(new Wait(stored, type, group, timeoutMillis), again);
+      result.blocked =
+          new JobResult.Blocked(new Wait(stored, type, group, timeoutMillis), retryArguments);
     }
     return onTimeout;
   }
 
   @Override
   public long publish(ByteString channel, ByteString message, boolean isSharded) {
-    ByteString key = MessageLog.rightsKey(channel);
-    if (!access.rights.mayWrite(key)) {
+    ByteString key = MessageLog.permissionKey(channel);
+    if (!access.permissions.mayWrite(key)) {
       throw access.deny(key, true, PubSubCommands.NO_PERMISSION);
     }
     workspace.writes.publish(new MessageLog.Message(channel, message, isSharded));
@@ -444,7 +446,7 @@ final class JobContext extends DatabaseView implements CommandContext {
   }
 
   @Override
-  public void report(ByteString key, KeyEvent event) {
+  public void notifyKeyEvent(ByteString key, KeyEvent event) {
     if (access.trace != null) {
       access.trace.report(RedisKeys.of(database(), key), event);
     }
@@ -457,12 +459,14 @@ final class JobContext extends DatabaseView implements CommandContext {
 
   @Override
   public boolean maySubscribe(ByteString channel) {
-    return access.rights.mayRead(MessageLog.rightsKey(channel));
+    return access.permissions.mayRead(MessageLog.permissionKey(channel));
   }
 
   @Override
-  public long roughNow() {
-    return workspace.reads.roughMillis() != 0 ? workspace.reads.roughMillis() : now();
+  public long approximateNow() {
+    return workspace.reads.approximateClockMillis() != 0
+        ? workspace.reads.approximateClockMillis()
+        : now();
   }
 
   @Override
@@ -473,9 +477,9 @@ final class JobContext extends DatabaseView implements CommandContext {
   @Override
   public boolean isDue(ByteString key, long deadlineMillis) {
     BatchKey used = workspace.use(prefix.concat(key));
-    long leftMillis = deadlineMillis - used.roughMillis();
-    workspace.context.deadlines.accept(used.name, leftMillis);
-    return (used.roughMillis() == 0 || leftMillis <= 0)
+    long remainingMillis = deadlineMillis - used.approximateClockMillis();
+    workspace.context.fieldExpiryListener.accept(used.name, remainingMillis);
+    return (used.approximateClockMillis() == 0 || remainingMillis <= 0)
         && deadlineMillis <= workspace.clockOf(used);
   }
 
@@ -486,9 +490,9 @@ final class JobContext extends DatabaseView implements CommandContext {
 
   @Override
   public void requireLevel(int level, String subject) {
-    int present = workspace.context.router.layout().level();
-    if (present < level) {
-      throw new CommandError((Reply.Failure) EngineErrors.needsLevel(subject, level, present));
+    int currentLevel = workspace.context.router.layout().level();
+    if (currentLevel < level) {
+      throw new CommandError((Reply.Failure) EngineErrors.needsLevel(subject, level, currentLevel));
     }
   }
 

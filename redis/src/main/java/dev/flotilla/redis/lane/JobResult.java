@@ -1,7 +1,7 @@
 package dev.flotilla.redis.lane;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.client.routing.PartTimer;
+import dev.flotilla.client.routing.PhaseTimer;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.CommandOutcome;
 import dev.flotilla.redis.runtime.EngineErrors;
@@ -24,16 +24,16 @@ public final class JobResult {
    * Describes a blocking command that found no data and must wait. The job's reply is then the one
    * to send on a timeout.
    *
-   * @param again the arguments for the command's later runs
+   * @param retryArguments the arguments for the command's later runs
    */
-  public record Unserved(Wait what, List<ByteString> again) {}
+  public record Blocked(Wait condition, List<ByteString> retryArguments) {}
 
   Reply reply = EngineErrors.INTERNAL;
   CommandOutcome outcome = CommandOutcome.ANSWERED;
   int database;
 
   /** Whether the reply is valid even if the transaction of the job's batch fails. */
-  boolean independent;
+  boolean independentOfCommit;
 
   /** The accesses to keys that the command did not declare, if the audit log requires them. */
   Set<Access> undeclared = Set.of();
@@ -44,14 +44,14 @@ public final class JobResult {
   /** A limit that made one command fail without aborting the job, or null. */
   @Nullable LimitExceeded exceededByCommand;
 
-  boolean needsWriteLane;
+  boolean needsRegularRun;
   Map<ByteString, Long> revisions = Map.of();
   Map<ByteString, Long> keysRead = Map.of();
   Map<ByteString, Long> keysChanged = Map.of();
   @Nullable LimitExceeded exceeded;
   @Nullable Access denial;
-  @Nullable Unserved unserved;
-  @Nullable PartTimer timer;
+  @Nullable Blocked blocked;
+  @Nullable PhaseTimer timer;
 
   JobResult(int database) {
     this.database = database;
@@ -87,20 +87,20 @@ public final class JobResult {
     return denial;
   }
 
-  public @Nullable PartTimer timer() {
+  public @Nullable PhaseTimer timer() {
     return timer;
   }
 
-  public @Nullable Unserved unserved() {
-    return unserved;
+  public @Nullable Blocked blocked() {
+    return blocked;
   }
 
   /**
    * Returns whether the job was a read-only trial run of a blocking command that tried to write or
    * missed the cache. The reply is then invalid, and the command must run again as a regular job.
    */
-  public boolean needsWriteLane() {
-    return needsWriteLane;
+  public boolean needsRegularRun() {
+    return needsRegularRun;
   }
 
   /** Returns the change revisions of the keys that were read, if CLIENT TRACKING is enabled. */

@@ -43,9 +43,9 @@ public final class JobSource {
   private volatile boolean inputEnded;
   private volatile boolean closed;
 
-  public void setTracking(boolean on, long mark) {
-    tracksKeys = on;
-    origin = mark;
+  public void setTracking(boolean enabled, long originId) {
+    tracksKeys = enabled;
+    origin = originId;
   }
 
   /** Records that no further command will arrive, so the client may have disconnected. */

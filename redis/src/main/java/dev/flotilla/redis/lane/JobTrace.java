@@ -30,12 +30,12 @@ final class JobTrace {
   private static final int EVENT_BYTES = 8;
 
   /** A key's state before the running command, and the events that the command has reported. */
-  private record Before(
+  private record PriorState(
       BatchKey.@Nullable Version version, boolean existed, List<KeyEvent> reported) {}
 
   private final BatchWorkspace workspace;
   private final Job job;
-  private final Set<BatchKey> opened = new LinkedHashSet<>();
+  private final Set<BatchKey> accessedKeys = new LinkedHashSet<>();
 
   /**
    * The uncommitted version of each key that the first reading command observed, or empty if that
@@ -44,7 +44,7 @@ final class JobTrace {
   private final Map<BatchKey, Optional<BatchKey.Version>> read = new LinkedHashMap<>();
 
   private final Map<BatchKey, List<KeyEvent>> changed = new LinkedHashMap<>();
-  private final Map<BatchKey, Before> ofCommand = new LinkedHashMap<>();
+  private final Map<BatchKey, PriorState> priorStates = new LinkedHashMap<>();
 
   /**
    * The events for the hash fields that the running command found expired. These events precede the
@@ -87,40 +87,40 @@ final class JobTrace {
    */
   void begin(boolean isRead) {
     onlyReads = isRead;
-    ofCommand.clear();
+    priorStates.clear();
     expiries.clear();
   }
 
-  void open(BatchKey key, boolean write) {
-    opened.add(key);
+  void recordAccess(BatchKey key, boolean write) {
+    accessedKeys.add(key);
     if (write) {
-      before(key);
+      capturePriorState(key);
     } else if (onlyReads) {
       read.putIfAbsent(key, Optional.ofNullable(key.version));
       key.trackedAfterWrite |= key.version != null && job.source.tracksKeys;
     }
   }
 
-  private Before before(BatchKey key) {
-    Before before = ofCommand.get(key);
+  private PriorState capturePriorState(BatchKey key) {
+    PriorState before = priorStates.get(key);
     if (before == null) {
       if (workspace.context.notifications.wantsNewKeys()) {
         // The "new" event depends on whether the key existed, even for a blind write.
-        workspace.look(key);
+        workspace.recordRead(key);
       }
-      before = new Before(key.version, key.current() != null, new ArrayList<>(0));
-      ofCommand.put(key, before);
+      before = new PriorState(key.version, key.current() != null, new ArrayList<>(0));
+      priorStates.put(key, before);
     }
     return before;
   }
 
   void report(ByteString name, KeyEvent event) {
-    before(workspace.reads.key(name)).reported.add(event);
+    capturePriorState(workspace.reads.key(name)).reported.add(event);
   }
 
-  void fieldsExpired(BatchKey key) {
+  void recordFieldExpiry(BatchKey key) {
     hasExpiredFields = true;
-    ofCommand.remove(key);
+    priorStates.remove(key);
     expiries.put(
         key,
         key.current() == null
@@ -132,17 +132,19 @@ final class JobTrace {
   @SuppressWarnings("ReferenceEquality") // each write creates a distinct Version
   void end(CommandSpec spec, List<ByteString> arguments, int database) {
     expiries.forEach(this::add);
-    CommandTrait.Notifies row = spec.notifies();
+    CommandTrait.Notifies notification = spec.notifies();
     BatchKey first =
-        row != null && row.always()
+        notification != null && notification.always()
             ? workspace.reads.key(RedisKeys.of(database, spec.keys(arguments).getFirst()))
             : null;
     if (first != null) {
-      before(first);
+      capturePriorState(first);
     }
-    ofCommand.forEach((key, before) -> {
+    priorStates.forEach((key, before) -> {
       if (key.version != before.version || (key == first && key.current() != null)) {
-        add(key, eventsOf(key, before, row == null ? null : row.event(), arguments));
+        add(
+            key,
+            eventsOf(key, before, notification == null ? null : notification.event(), arguments));
       } else if (!before.reported.isEmpty()) {
         add(key, before.reported);
       }
@@ -160,38 +162,41 @@ final class JobTrace {
   }
 
   private List<KeyEvent> eventsOf(
-      BatchKey key, Before before, @Nullable KeyEvent own, List<ByteString> arguments) {
+      BatchKey key,
+      PriorState before,
+      @Nullable KeyEvent commandEvent,
+      List<ByteString> arguments) {
     List<KeyEvent> events = new ArrayList<>(2);
     Item item = key.current();
     if (item == null && !before.existed && key.isRead()) {
       return events; // The key was never created, because its expiry was in the past.
     }
     if (item == null) {
-      if (own != null && own.takesElements()) {
-        events.add(own);
+      if (commandEvent != null && commandEvent.removesElements()) {
+        events.add(commandEvent);
       }
       events.addAll(before.reported);
       events.add(
-          own == KeyEvent.RENAME_TO
+          commandEvent == KeyEvent.RENAME_TO
               ? KeyEvent.RENAME_FROM
-              : own == KeyEvent.MOVE_TO ? KeyEvent.MOVE_FROM : KeyEvent.DEL);
+              : commandEvent == KeyEvent.MOVE_TO ? KeyEvent.MOVE_FROM : KeyEvent.DEL);
       return events;
     }
     // Redis deletes the destination of these commands first, so the key counts as new.
     boolean isNew =
         !before.existed
-            || own == KeyEvent.RENAME_TO
-            || own == KeyEvent.COPY_TO
-            || own == KeyEvent.RESTORE;
+            || commandEvent == KeyEvent.RENAME_TO
+            || commandEvent == KeyEvent.COPY_TO
+            || commandEvent == KeyEvent.RESTORE;
     if (isNew && workspace.context.notifications.wantsNewKeys()) {
       events.add(KeyEvent.NEW);
     }
     boolean hasNewTtl = key.version != null && key.version.ttlMillis() != 0;
     boolean expires = hasNewTtl || item.expiresAtMillis() != 0;
-    if (own != null) {
-      events.add(own == KeyEvent.EXPIRE && !expires ? KeyEvent.PERSIST : own);
+    if (commandEvent != null) {
+      events.add(commandEvent == KeyEvent.EXPIRE && !expires ? KeyEvent.PERSIST : commandEvent);
     }
-    if (own == KeyEvent.SET && (hasNewTtl || (expires && !keepsTtl(arguments)))) {
+    if (commandEvent == KeyEvent.SET && (hasNewTtl || (expires && !keepsTtl(arguments)))) {
       events.add(KeyEvent.EXPIRE);
     }
     events.addAll(before.reported);
@@ -199,14 +204,14 @@ final class JobTrace {
   }
 
   private static boolean keepsTtl(List<ByteString> arguments) {
-    return arguments.stream().skip(3).anyMatch(word -> Arguments.is(word, "KEEPTTL"));
+    return arguments.stream().skip(3).anyMatch(argument -> Arguments.is(argument, "KEEPTTL"));
   }
 
   /**
    * Returns the encoded note for each changed key: the key's events, and the connection that caused
    * them.
    */
-  static Map<BatchKey, ByteString> notes(List<JobTrace> traces) {
+  static Map<BatchKey, ByteString> encodeNotes(List<JobTrace> traces) {
     if (traces.isEmpty()) {
       return Map.of();
     }
@@ -242,8 +247,10 @@ final class JobTrace {
    * accessed the key.
    */
   private static ChangeNote newNote(BatchKey key, JobSource source, List<JobTrace> traces) {
-    Predicate<JobTrace> ownUse = trace -> trace.job.source == source && trace.opened.contains(key);
-    boolean isOwn = source.origin != 0 && traces.stream().filter(ownUse).count() == key.uses;
-    return new ChangeNote(isOwn ? source.origin : 0, new ArrayList<>());
+    Predicate<JobTrace> accessedBySource =
+        trace -> trace.job.source == source && trace.accessedKeys.contains(key);
+    boolean isOnlyAccessor =
+        source.origin != 0 && traces.stream().filter(accessedBySource).count() == key.uses;
+    return new ChangeNote(isOnlyAccessor ? source.origin : 0, new ArrayList<>());
   }
 }

@@ -23,7 +23,7 @@ final class KeyReservations {
   /**
    * A sample read for each Raft group that holds reservations, used to route the release request.
    */
-  private final Map<Integer, Command> groups = new TreeMap<>();
+  private final Map<Integer, Command> sampleReadByGroup = new TreeMap<>();
 
   KeyReservations(LaneContext context) {
     this.context = context;
@@ -36,7 +36,7 @@ final class KeyReservations {
    * their keys.
    */
   Claim reserve(List<Command> reads) {
-    reads.forEach(read -> groups.putIfAbsent(groupOf(read), read));
+    reads.forEach(read -> sampleReadByGroup.putIfAbsent(groupOf(read), read));
     return owner;
   }
 
@@ -44,9 +44,9 @@ final class KeyReservations {
    * Forgets the groups that took part in a commit, because the commit has released their
    * reservations.
    */
-  void committed(List<Command> ops) {
-    for (int i = 0; i < ops.size() && !groups.isEmpty(); i++) {
-      groups.remove(groupOf(ops.get(i)));
+  void onCommitted(List<Command> ops) {
+    for (int i = 0; i < ops.size() && !sampleReadByGroup.isEmpty(); i++) {
+      sampleReadByGroup.remove(groupOf(ops.get(i)));
     }
   }
 
@@ -54,10 +54,11 @@ final class KeyReservations {
    * Releases the remaining reservations, so that other batches need not wait for them to expire.
    */
   void release() {
-    if (!groups.isEmpty()) {
-      KvRequest.Txn request = KvRequest.Txn.endClaims(List.copyOf(groups.values()), owner);
-      var _ = context.router.execute(request, ClusterTimeouts.call(context.router));
-      groups.clear();
+    if (!sampleReadByGroup.isEmpty()) {
+      KvRequest.Txn request =
+          KvRequest.Txn.releaseReservations(List.copyOf(sampleReadByGroup.values()), owner);
+      var _ = context.router.execute(request, ClusterTimeouts.callOptions(context.router));
+      sampleReadByGroup.clear();
     }
   }
 

@@ -11,18 +11,18 @@ import java.util.concurrent.atomic.AtomicIntegerArray;
 final class KeysInUse {
   private static final int HASH_BITS = 14;
 
-  private final AtomicIntegerArray users = new AtomicIntegerArray(1 << HASH_BITS);
+  private final AtomicIntegerArray useCounts = new AtomicIntegerArray(1 << HASH_BITS);
 
   boolean acquireIfFree(ByteString key) {
-    return users.compareAndSet(index(key), 0, 1);
+    return useCounts.compareAndSet(index(key), 0, 1);
   }
 
   void acquire(ByteString key) {
-    users.incrementAndGet(index(key));
+    useCounts.incrementAndGet(index(key));
   }
 
   void release(ByteString key) {
-    users.decrementAndGet(index(key));
+    useCounts.decrementAndGet(index(key));
   }
 
   private static int index(ByteString key) {

@@ -31,7 +31,7 @@ final class Lane {
      * The number of jobs in stalled batches that later jobs of this key or connection must wait
      * for.
      */
-    int holds;
+    int stalledJobs;
 
     /**
      * A token for the last batch that counted this key, so that each batch counts the key only
@@ -48,7 +48,7 @@ final class Lane {
    * The jobs that must not overtake a deferred job: only blocking commands such as BLPOP, or all
    * jobs.
    */
-  private enum Order {
+  private enum Barrier {
     BLOCKING_JOBS,
     ALL_JOBS
   }
@@ -56,7 +56,7 @@ final class Lane {
   private static final int MAX_JOBS = 256;
   private static final int MAX_ARGUMENT_BYTES = 1 << 20;
   private static final int MAX_KEYS = 4096;
-  private static final long RESERVING_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long RESERVE_AFTER_CONFLICT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final Deque<Job> queue = new ArrayDeque<>(1);
 
@@ -64,16 +64,16 @@ final class Lane {
   private final List<Job> deferred = new ArrayList<>();
 
   /** The connections and keys on which later jobs must not overtake a deferred job. */
-  private Map<Assignment, Order> ordered = Map.of();
+  private Map<Assignment, Barrier> barriers = Map.of();
 
   private @Nullable Lane mergedInto;
-  private @Nullable Long conflictNanos;
+  private @Nullable Long lastConflictNanos;
 
   /** The number of batches in flight that have not stalled. */
   int activeBatches;
 
   /** The queue length that the next batch waits for, or 0 if the lane is not lingering. */
-  private int lingersFor;
+  private int lingerQueueSize;
 
   /**
    * Returns this lane, or the lane that it has been merged into (the find operation of union-find).
@@ -105,8 +105,8 @@ final class Lane {
     other.queue.clear();
     activeBatches += other.activeBatches;
     other.mergedInto = this;
-    if (other.conflictNanos != null) {
-      noteConflict(other.conflictNanos);
+    if (other.lastConflictNanos != null) {
+      recordConflict(other.lastConflictNanos);
     }
     return this;
   }
@@ -125,11 +125,11 @@ final class Lane {
     while (!deferred.isEmpty()) {
       queue.addFirst(deferred.removeLast());
     }
-    ordered = Map.of();
+    barriers = Map.of();
   }
 
   boolean isReady() {
-    return activeBatches == 0 && !queue.isEmpty() && queue.size() >= lingersFor;
+    return activeBatches == 0 && !queue.isEmpty() && queue.size() >= lingerQueueSize;
   }
 
   /**
@@ -137,32 +137,32 @@ final class Lane {
    * without a delay, if the queue is empty or already fills a batch.
    */
   boolean linger(int moreJobs) {
-    lingersFor = queue.isEmpty() ? 0 : Math.min(MAX_JOBS, queue.size() + moreJobs);
-    return queue.size() < lingersFor;
+    lingerQueueSize = queue.isEmpty() ? 0 : Math.min(MAX_JOBS, queue.size() + moreJobs);
+    return queue.size() < lingerQueueSize;
   }
 
   void stopLingering() {
-    lingersFor = 0;
+    lingerQueueSize = 0;
   }
 
   /** Removes and returns the jobs of the next batch. The list is empty if all jobs must wait. */
   List<Job> take() {
-    lingersFor = 0;
+    lingerQueueSize = 0;
     List<Job> jobs = new ArrayList<>(Math.min(queue.size(), MAX_JOBS));
     long bytes = 0;
     int keys = 0;
-    Object batch = new Object();
+    Object batchToken = new Object();
     while (!queue.isEmpty() && jobs.size() < MAX_JOBS) {
       Job job = queue.getFirst();
-      Assignment obstacle = obstacleOf(job);
-      if (obstacle != null) {
-        defer(queue.removeFirst(), obstacle);
+      Assignment blocker = blockerOf(job);
+      if (blocker != null) {
+        defer(queue.removeFirst(), blocker);
         continue;
       }
       bytes += job.bytes;
       for (Assignment key : job.assignments) {
-        keys += batch.equals(key.countedFor) ? 0 : 1;
-        key.countedFor = batch;
+        keys += batchToken.equals(key.countedFor) ? 0 : 1;
+        key.countedFor = batchToken;
       }
       int maxKeys = job.isProbe ? Lookup.MAX_KEYS : MAX_KEYS;
       boolean fits = bytes <= MAX_ARGUMENT_BYTES && keys <= maxKeys && !job.runsAlone();
@@ -175,14 +175,16 @@ final class Lane {
   }
 
   /** Returns the connection or key that the job must wait for, or null if the job can run. */
-  private @Nullable Assignment obstacleOf(Job job) {
+  private @Nullable Assignment blockerOf(Job job) {
     Assignment connection = job.source.assignment;
-    if (job.suspended || connection.holds > 0 || ordered.containsKey(connection)) {
+    if (job.suspended || connection.stalledJobs > 0 || barriers.containsKey(connection)) {
       return connection;
     }
     for (Assignment key : job.assignments) {
-      Order order = ordered.get(key);
-      if (key.holds > 0 || order == Order.ALL_JOBS || (order != null && job.mayBlock())) {
+      Barrier barrier = barriers.get(key);
+      if (key.stalledJobs > 0
+          || barrier == Barrier.ALL_JOBS
+          || (barrier != null && job.mayBlock())) {
         return key;
       }
     }
@@ -194,30 +196,30 @@ final class Lane {
    * keep their order, and a job that has to wait for a second key after the first is no longer
    * overtaken, because it could starve.
    */
-  private void defer(Job job, Assignment obstacle) {
-    ordered = deferred.isEmpty() ? new LinkedHashMap<>() : ordered;
+  private void defer(Job job, Assignment blocker) {
+    barriers = deferred.isEmpty() ? new LinkedHashMap<>() : barriers;
     deferred.add(job);
-    ordered.put(job.source.assignment, Order.ALL_JOBS);
-    if (obstacle != job.source.assignment) {
-      List<Assignment> keys = Objects.requireNonNullElse(job.firstObstacles, job.assignments);
-      job.firstObstacles =
-          keys.stream().filter(key -> key.holds > 0 || ordered.containsKey(key)).toList();
-      if (job.firstObstacles.isEmpty()) {
-        job.assignments.forEach(key -> ordered.put(key, Order.ALL_JOBS));
+    barriers.put(job.source.assignment, Barrier.ALL_JOBS);
+    if (blocker != job.source.assignment) {
+      List<Assignment> keys = Objects.requireNonNullElse(job.initialBlockers, job.assignments);
+      job.initialBlockers =
+          keys.stream().filter(key -> key.stalledJobs > 0 || barriers.containsKey(key)).toList();
+      if (job.initialBlockers.isEmpty()) {
+        job.assignments.forEach(key -> barriers.put(key, Barrier.ALL_JOBS));
       } else if (job.mayBlock() && !job.isProbe) {
-        job.assignments.forEach(key -> ordered.putIfAbsent(key, Order.BLOCKING_JOBS));
+        job.assignments.forEach(key -> barriers.putIfAbsent(key, Barrier.BLOCKING_JOBS));
       }
     }
   }
 
   /** Marks the jobs that have waited for a batch that kept failing. */
-  void noteDelay(boolean batchHasStalled) {
+  void markJobsDelayed(boolean batchHasStalled) {
     (batchHasStalled ? deferred : queue).forEach(job -> job.delayed = true);
   }
 
-  void noteConflict(long nanos) {
-    if (conflictNanos == null || nanos - conflictNanos > 0) {
-      conflictNanos = nanos;
+  void recordConflict(long nanos) {
+    if (lastConflictNanos == null || nanos - lastConflictNanos > 0) {
+      lastConflictNanos = nanos;
     }
   }
 
@@ -226,6 +228,6 @@ final class Lane {
    * keeps younger batches from writing those keys.
    */
   boolean reservesKeys(long nowNanos) {
-    return conflictNanos != null && nowNanos - conflictNanos < RESERVING_NANOS;
+    return lastConflictNanos != null && nowNanos - lastConflictNanos < RESERVE_AFTER_CONFLICT_NANOS;
   }
 }

@@ -1,7 +1,7 @@
 package dev.flotilla.redis.lane;
 
-import dev.flotilla.client.routing.Persistence;
-import dev.flotilla.client.routing.TimePart;
+import dev.flotilla.client.routing.LatencyPhase;
+import dev.flotilla.client.routing.RetryPolicy;
 import dev.flotilla.redis.runtime.ClusterTimeouts;
 import dev.flotilla.redis.runtime.CommandOutcome;
 import dev.flotilla.redis.runtime.EngineErrors;
@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A batch is also the retry policy of its requests. The router consults the policy from other
  * threads, so the list of jobs is copy-on-write.
  */
-final class LaneBatch implements Persistence {
+final class LaneBatch implements RetryPolicy {
   private static final long STALL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
   private static final long MAX_IN_DOUBT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
@@ -56,9 +56,9 @@ final class LaneBatch implements Persistence {
    * The connections and keys whose later jobs wait for this batch, or null if the batch has not
    * stalled.
    */
-  private @Nullable List<Lane.Assignment> held;
+  private @Nullable List<Lane.Assignment> blocked;
 
-  private int heldForGroup;
+  private int blockedForGroup;
   private long memoryBytes;
 
   LaneBatch(LaneContext context, Lanes lanes, Lane lane, List<Job> jobs, BatchDeadline deadline) {
@@ -69,7 +69,7 @@ final class LaneBatch implements Persistence {
     this.deadline = deadline;
     this.reservations = new KeyReservations(context);
     this.stallsAtNanos =
-        context.nanoTime() + STALL_NANOS + ClusterTimeouts.forDistance(context.router);
+        context.nanoTime() + STALL_NANOS + ClusterTimeouts.latencyAllowanceNanos(context.router);
     lane.current().activeBatches++;
   }
 
@@ -98,8 +98,8 @@ final class LaneBatch implements Persistence {
    * Sets the amount of memory that the batch's reads occupy. Returns false if that exceeds the
    * balancer's limit.
    */
-  boolean useMemory(long bytes) {
-    boolean fits = context.memory.hold(memoryBytes, bytes);
+  boolean setMemoryUsage(long bytes) {
+    boolean fits = context.memory.resize(memoryBytes, bytes);
     memoryBytes = bytes;
     return fits;
   }
@@ -114,8 +114,8 @@ final class LaneBatch implements Persistence {
 
   private void setJobs(List<Job> remaining) {
     jobs = remaining;
-    if (held != null) {
-      updateHolds();
+    if (blocked != null) {
+      updateBlockedAssignments();
     }
   }
 
@@ -124,7 +124,7 @@ final class LaneBatch implements Persistence {
    * Returns false if no job is cancelled.
    */
   boolean dropCancelled() {
-    boolean keepsFailing = deadline.keepsFailing(context.nanoTime());
+    boolean keepsFailing = deadline.isFailingPersistently(context.nanoTime());
     if (!anyJob(job -> job.isCancelled(keepsFailing))) {
       return false;
     }
@@ -134,8 +134,8 @@ final class LaneBatch implements Persistence {
       if (job.isCancelled(keepsFailing) || refused.contains(job.source)) {
         refused.add(job.source);
         lanes.release(List.of(job));
-        job.answer(EngineErrors.WITHDRAWN, CommandOutcome.REFUSED);
-        job.end(deadline.timer);
+        job.setReply(EngineErrors.PIPELINE_REFUSED, CommandOutcome.REFUSED);
+        job.complete(deadline.timer);
       } else {
         kept.add(job);
       }
@@ -147,25 +147,25 @@ final class LaneBatch implements Persistence {
   /** Releases the batch's resources, and delivers the results of its jobs. */
   void end() {
     long now = context.nanoTime();
-    List<Job> answered = jobs;
+    List<Job> finished = jobs;
     ended = true;
-    noteDelayIfFailing();
+    markDelayedIfFailing();
     setJobs(List.of());
-    useMemory(0);
+    setMemoryUsage(0);
     reservations.release();
     // A reply may still be queued behind earlier replies.
-    deadline.timer.enter(TimePart.QUEUED, now);
+    deadline.timer.enter(LatencyPhase.QUEUED, now);
 
-    lane().activeBatches -= held == null ? 1 : 0;
-    lanes.linger(lane(), lanes.release(answered), deadline.ageNanos(now));
-    lanes.offer(lane());
-    answered.forEach(job -> job.reportLimit(context.events));
-    answered.forEach(job -> job.end(deadline.timer));
+    lane().activeBatches -= blocked == null ? 1 : 0;
+    lanes.linger(lane(), lanes.release(finished), deadline.ageNanos(now));
+    lanes.scheduleIfReady(lane());
+    finished.forEach(job -> job.reportLimit(context.events));
+    finished.forEach(job -> job.complete(deadline.timer));
   }
 
-  private void noteDelayIfFailing() {
-    if (deadline.keepsFailing(context.nanoTime())) {
-      lane().noteDelay(held != null);
+  private void markDelayedIfFailing() {
+    if (deadline.isFailingPersistently(context.nanoTime())) {
+      lane().markJobsDelayed(blocked != null);
     }
   }
 
@@ -177,9 +177,11 @@ final class LaneBatch implements Persistence {
 
   /** Marks the batch as stalled once it has taken too long, so that the lane can proceed. */
   void checkForStall() {
-    if (held == null ? context.nanoTime() - stallsAtNanos >= 0 : heldForGroup != awaitedGroup) {
-      lane().activeBatches -= held == null ? 1 : 0;
-      updateHolds();
+    if (blocked == null
+        ? context.nanoTime() - stallsAtNanos >= 0
+        : blockedForGroup != awaitedGroup) {
+      lane().activeBatches -= blocked == null ? 1 : 0;
+      updateBlockedAssignments();
     }
   }
 
@@ -188,12 +190,12 @@ final class LaneBatch implements Persistence {
    * optimistic attempt.
    */
   void leaveLane() {
-    useMemory(0);
+    setMemoryUsage(0);
     reservations.release();
-    deadline.timer.enter(TimePart.QUEUED, context.nanoTime());
+    deadline.timer.enter(LatencyPhase.QUEUED, context.nanoTime());
     awaitedGroup = UNKNOWN_GROUP;
-    lane().activeBatches -= held == null ? 1 : 0;
-    updateHolds();
+    lane().activeBatches -= blocked == null ? 1 : 0;
+    updateBlockedAssignments();
   }
 
   /**
@@ -201,31 +203,31 @@ final class LaneBatch implements Persistence {
    * their command order. Keys are blocked only to avoid conflicts: those in the awaited group if
    * there are any, otherwise all, and none while the commit is in doubt.
    */
-  private void updateHolds() {
-    noteDelayIfFailing();
-    if (held != null) {
-      held.forEach(assignment -> assignment.holds--);
+  private void updateBlockedAssignments() {
+    markDelayedIfFailing();
+    if (blocked != null) {
+      blocked.forEach(assignment -> assignment.stalledJobs--);
     }
     int group = awaitedGroup;
-    List<Lane.Assignment> holds = new ArrayList<>();
+    List<Lane.Assignment> toBlock = new ArrayList<>();
     Set<JobSource> others = new LinkedHashSet<>(jobs.stream().map(job -> job.source).toList());
     for (Job job : jobs) {
       var inGroup = job.assignments.stream().filter(each -> context.groupOf(each.key) == group);
       // Blocking commands stay in the same batch, to keep their order.
-      if (holds.addAll(inGroup.toList()) || (job.mayBlock() && !job.isProbe)) {
+      if (toBlock.addAll(inGroup.toList()) || (job.mayBlock() && !job.isProbe)) {
         others.remove(job.source);
       }
     }
-    unaffected = holds.isEmpty() ? Set.of() : others;
-    if (holds.isEmpty() && group != IN_DOUBT) {
-      jobs.forEach(job -> holds.addAll(job.assignments));
+    unaffected = toBlock.isEmpty() ? Set.of() : others;
+    if (toBlock.isEmpty() && group != IN_DOUBT) {
+      jobs.forEach(job -> toBlock.addAll(job.assignments));
     }
-    jobs.forEach(job -> holds.add(job.source.assignment));
-    holds.forEach(assignment -> assignment.holds++);
-    held = holds;
-    heldForGroup = group;
+    jobs.forEach(job -> toBlock.add(job.source.assignment));
+    toBlock.forEach(assignment -> assignment.stalledJobs++);
+    blocked = toBlock;
+    blockedForGroup = group;
     lane().requeueDeferred();
-    lanes.offer(lane());
+    lanes.scheduleIfReady(lane());
   }
 
   /**
@@ -233,17 +235,17 @@ final class LaneBatch implements Persistence {
    * nothing, if all values are equal.
    */
   List<LaneBatch> splitBy(Function<JobSource, Object> classifier) {
-    Map<Object, List<Job>> pieces = new LinkedHashMap<>();
+    Map<Object, List<Job>> partitions = new LinkedHashMap<>();
     for (Job job : jobs) {
-      pieces.computeIfAbsent(classifier.apply(job.source), _ -> new ArrayList<>()).add(job);
+      partitions.computeIfAbsent(classifier.apply(job.source), _ -> new ArrayList<>()).add(job);
     }
-    if (pieces.size() < 2) {
+    if (partitions.size() < 2) {
       return List.of();
     }
     setJobs(List.of());
     long now = context.nanoTime();
-    return pieces.values().stream()
-        .map(piece -> new LaneBatch(context, lanes, lane, piece, deadline.forPiece(now)))
+    return partitions.values().stream()
+        .map(partition -> new LaneBatch(context, lanes, lane, partition, deadline.forSubBatch(now)))
         .toList();
   }
 
@@ -255,7 +257,7 @@ final class LaneBatch implements Persistence {
   }
 
   /** Clears the awaited group, so that a stalled batch blocks all its keys while it computes. */
-  void noteReadsComplete() {
+  void onReadsComplete() {
     awaitedGroup = UNKNOWN_GROUP;
   }
 
@@ -267,9 +269,9 @@ final class LaneBatch implements Persistence {
    * long as any job needs its response.
    */
   @Override
-  public boolean mayRepeat(boolean inDoubt) {
-    deadline.noteFailure();
-    boolean keepsFailing = deadline.keepsFailing(context.nanoTime());
+  public boolean mayRetry(boolean inDoubt) {
+    deadline.recordFailure();
+    boolean keepsFailing = deadline.isFailingPersistently(context.nanoTime());
     return inDoubt
         ? anyJob(job -> !job.isCancelled(keepsFailing))
         : ended || (unaffected.isEmpty() && !anyJob(job -> job.isCancelled(keepsFailing)));
@@ -284,7 +286,7 @@ final class LaneBatch implements Persistence {
   public boolean awaitsOutcome() {
     boolean waits = wantsOutcome();
     if (waits) {
-      noteInDoubt();
+      markInDoubt();
     }
     return waits;
   }
@@ -293,8 +295,8 @@ final class LaneBatch implements Persistence {
     return anyJob(Job::awaitsOutcome) && deadline.ageNanos(context.nanoTime()) < MAX_IN_DOUBT_NANOS;
   }
 
-  void noteInDoubt() {
-    deadline.noteFailure();
+  void markInDoubt() {
+    deadline.recordFailure();
     awaitedGroup = IN_DOUBT;
   }
 
@@ -304,9 +306,9 @@ final class LaneBatch implements Persistence {
   }
 
   @Override
-  public void waited(TimePart part, int group, long fromNanos, long toNanos) {
+  public void onWait(LatencyPhase phase, int group, long fromNanos, long toNanos) {
     if (!ended) {
-      deadline.noteWait(part, group, fromNanos, toNanos);
+      deadline.recordWait(phase, group, fromNanos, toNanos);
       if (group != UNKNOWN_GROUP && toNanos - stallsAtNanos >= 0 && !wasInDoubt()) {
         awaitedGroup = group;
       }
@@ -314,9 +316,9 @@ final class LaneBatch implements Persistence {
   }
 
   @Override
-  public void beganAgain() {
+  public void onRetry() {
     if (!ended) {
-      deadline.timer.beganAgain();
+      deadline.timer.onRetry();
     }
   }
 }

@@ -2,7 +2,7 @@ package dev.flotilla.redis.lane;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.CallOptions;
-import dev.flotilla.client.routing.Persistence;
+import dev.flotilla.client.routing.RetryPolicy;
 import dev.flotilla.client.routing.cache.RollCalls;
 import dev.flotilla.client.routing.call.GroupCommit;
 import dev.flotilla.client.routing.request.KvService;
@@ -41,7 +41,7 @@ public final class LaneContext {
    * The guaranteed size of the B+tree page cache. The cache also borrows the memory budget of large
    * jobs while that is unused.
    */
-  private static final long CACHE_BYTES = 32 << 20;
+  private static final long PAGE_CACHE_BYTES = 32 << 20;
 
   final KvService router;
   final CommandTable table;
@@ -60,12 +60,12 @@ public final class LaneContext {
    * Receives a key and the milliseconds until it has expired hash fields to remove. Any thread may
    * call this listener.
    */
-  final ObjLongConsumer<ByteString> deadlines;
+  final ObjLongConsumer<ByteString> fieldExpiryListener;
 
-  final PageCache cache;
+  final PageCache pageCache;
 
   /** The read cache, which is kept current by roll calls (ReadIndex-style quorum checks). */
-  final RollCalls records;
+  final RollCalls recordCache;
 
   final SpeculativeReads speculation;
   final KeysInUse keysInUse = new KeysInUse();
@@ -74,7 +74,7 @@ public final class LaneContext {
 
   public LaneContext(
       KvService router,
-      RollCalls records,
+      RollCalls recordCache,
       CommandTable table,
       IntSupplier maxValueBytes,
       LargeJobOptions largeJobs,
@@ -83,14 +83,14 @@ public final class LaneContext {
       DatabaseListing listing,
       Waiters waiters,
       Broker broker,
-      ObjLongConsumer<ByteString> deadlines,
+      ObjLongConsumer<ByteString> fieldExpiryListener,
       RandomGenerator random) {
     this.router = router;
     this.table = table;
     this.largeJobs = largeJobs;
     this.largeMemory = new LargeMemory(largeJobs.memoryBytes());
-    this.cache = new PageCache(() -> CACHE_BYTES + largeMemory.lendableBytes());
-    largeMemory.onDemand(cache::trim);
+    this.pageCache = new PageCache(() -> PAGE_CACHE_BYTES + largeMemory.lendableBytes());
+    largeMemory.setReclaimAction(pageCache::trim);
     this.maxValueBytes = maxValueBytes;
     this.environment = environment;
     this.events = events;
@@ -99,9 +99,9 @@ public final class LaneContext {
     this.channels = broker.channels();
     this.notifications = broker.notifications();
     this.random = random;
-    this.deadlines = deadlines;
-    this.records = records;
-    this.speculation = new SpeculativeReads(records);
+    this.fieldExpiryListener = fieldExpiryListener;
+    this.recordCache = recordCache;
+    this.speculation = new SpeculativeReads(recordCache);
   }
 
   boolean hasLargeTransactions() {
@@ -120,7 +120,7 @@ public final class LaneContext {
     return environment.wallMillis().getAsLong();
   }
 
-  void after(long delayNanos, Runnable task) {
+  void schedule(long delayNanos, Runnable task) {
     environment.after(delayNanos, environment.loop(), task);
   }
 
@@ -128,12 +128,14 @@ public final class LaneContext {
    * Notifies the blocked commands and the background expiry of hash fields that a commit has
    * written the key.
    */
-  void announce(BatchKey key) {
+  void notifyKeyWritten(BatchKey key) {
     Item item = key.current();
     waiters.changed(key.name, item == null ? null : item.type());
     FieldExpiry fields = item == null ? null : item.fieldExpiry();
     if (fields != null && fields.dueAt() != 0) {
-      deadlines.accept(key.name, key.roughMillis() == 0 ? 0 : fields.dueAt() - key.roughMillis());
+      fieldExpiryListener.accept(
+          key.name,
+          key.approximateClockMillis() == 0 ? 0 : fields.dueAt() - key.approximateClockMillis());
     }
   }
 
@@ -150,7 +152,7 @@ public final class LaneContext {
     return router.slots().groupOf(Slots.of(key));
   }
 
-  CallOptions call(Persistence retryPolicy) {
-    return new CallOptions(ClusterTimeouts.nanos(router), null, retryPolicy);
+  CallOptions callOptions(RetryPolicy retryPolicy) {
+    return new CallOptions(ClusterTimeouts.timeoutNanos(router), null, retryPolicy);
   }
 }

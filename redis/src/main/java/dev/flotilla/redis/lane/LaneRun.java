@@ -28,7 +28,7 @@ final class LaneRun {
    * The time slice of a run. Remaining jobs move to the next batch, so that other lanes get the
    * thread.
    */
-  private static final long MAX_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+  private static final long TIME_SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   private static final Logger LOG = LoggerFactory.getLogger(LaneRun.class);
 
@@ -49,10 +49,10 @@ final class LaneRun {
 
   private final LaneContext context;
   private final List<Job> jobs;
-  private final QuotaJudge quotas;
+  private final QuotaChecker quotas;
   private final List<JobTrace> traces = new ArrayList<>();
 
-  LaneRun(BatchWorkspace workspace, List<Job> jobs, QuotaJudge quotas) {
+  LaneRun(BatchWorkspace workspace, List<Job> jobs, QuotaChecker quotas) {
     this.workspace = workspace;
     this.context = workspace.context;
     this.jobs = jobs;
@@ -60,13 +60,13 @@ final class LaneRun {
   }
 
   void run() {
-    workspace.reads.keys().forEach(BatchKey::forgetRun);
+    workspace.reads.keys().forEach(BatchKey::resetRunState);
     long startNanos = context.nanoTime();
     do {
       run(jobs.get(jobsRun++));
     } while (jobsRun < jobs.size()
         && !hasStopped()
-        && context.nanoTime() - startNanos <= MAX_NANOS);
+        && context.nanoTime() - startNanos <= TIME_SLICE_NANOS);
   }
 
   boolean hasStopped() {
@@ -83,10 +83,10 @@ final class LaneRun {
       result.reply = new JobContext(workspace, job, access, quotas).run();
       if (job.isProbe && workspace.writes.hasWritten()) {
         workspace.writes.rollBack(start);
-        result.needsWriteLane = true;
+        result.needsRegularRun = true;
         return;
       }
-      quotas.judge(workspace, start);
+      quotas.checkJob(workspace, start);
       if (access.trace != null) {
         access.trace.fillResult();
         traces.add(access.trace);
@@ -95,20 +95,20 @@ final class LaneRun {
       workspace.writes.rollBack(start);
       result.database = job.database;
       result.exceeded = e instanceof LimitExceeded limit ? limit : null;
-      result.reply = replyTo(e);
+      result.reply = handleFailure(e);
     }
     workspace.endJob(job);
   }
 
-  private Reply replyTo(Throwable failure) {
+  private Reply handleFailure(Throwable failure) {
     if (failure instanceof LimitExceeded limit) {
-      workspace.noteExceeded(limit);
+      workspace.recordExceededLimit(limit);
       return limit.reply();
     }
     needsHigherTier = failure instanceof NeedsMoreTime;
     // After a record was found to be unloaded, the commands work on a state that never existed, so
     // failures are expected.
-    if (!workspace.isDiscarded() && !workspace.isInterrupted() && !needsHigherTier) {
+    if (!workspace.isDiscarded() && !workspace.hasReadFailed() && !needsHigherTier) {
       sawStalePage = failure instanceof StaleRead;
       if (!sawStalePage) {
         LOG.error("a Redis command failed", failure);
@@ -120,11 +120,12 @@ final class LaneRun {
   /**
    * Builds the transaction that commits this run.
    *
-   * @param contended the key that caused the most recent conflict, or null
+   * @param contendedKey the key that caused the most recent conflict, or null
    */
-  CommitPlan plan(@Nullable ByteString contended) {
-    CommitPlan plan = new CommitPlan(workspace.reads, contended, messages(), notes(), makesRoom());
-    quotas.mark(plan.ops(), context.router.layout().level());
+  CommitPlan plan(@Nullable ByteString contendedKey) {
+    CommitPlan plan =
+        new CommitPlan(workspace.reads, contendedKey, messages(), notes(), freesSpace());
+    quotas.markChecked(plan.ops(), context.router.layout().level());
     return plan;
   }
 
@@ -134,30 +135,30 @@ final class LaneRun {
 
   /** Returns the encoded keyspace events to attach to the write of each key. */
   Map<BatchKey, ByteString> notes() {
-    return JobTrace.notes(traces);
+    return JobTrace.encodeNotes(traces);
   }
 
-  private boolean makesRoom() {
-    return workspace.space.makesRoom() && context.router.layout().level() >= Levels.V0_5;
+  private boolean freesSpace() {
+    return workspace.diskPolicy.freesSpace() && context.router.layout().level() >= Levels.V0_5;
   }
 
   /**
    * Returns a write of a large (multi-step) transaction with the flags that exempt it from the
    * full-disk and quota checks, where these apply.
    */
-  Command marked(Command write) {
+  Command withExemptionFlags(Command write) {
     List<Command> ops =
-        Arrays.asList(makesRoom() ? write.toBuilder().setMakesRoom(true).build() : write);
-    quotas.mark(ops, Levels.V0_6);
+        Arrays.asList(freesSpace() ? write.toBuilder().setMakesRoom(true).build() : write);
+    quotas.markChecked(ops, Levels.V0_6);
     return ops.getFirst();
   }
 
   /** Completes the results and the metrics, once the replies are final. */
-  void succeeded() {
+  void onSuccess() {
     traces.forEach(JobTrace::fillResult);
     quotas.report(context.events);
-    if (workspace.hits + workspace.misses > 0) {
-      context.events.lookedUp(workspace.hits, workspace.misses);
+    if (workspace.keyspaceHits + workspace.keyspaceMisses > 0) {
+      context.events.recordLookups(workspace.keyspaceHits, workspace.keyspaceMisses);
     }
   }
 }

@@ -41,23 +41,23 @@ public final class LaneScheduler {
     job.seed = context.random.nextLong();
     Lane lane = lanes.assign(job);
     lane.add(job);
-    lanes.offer(lane);
+    lanes.scheduleIfReady(lane);
     if (prerequisite != null) {
       job.suspended = true;
-      Handover.then(
+      Handover.thenAccept(
           prerequisite,
           context.environment.loop(),
           _ -> {
             job.suspended = false;
             lane.current().requeueDeferred();
-            lanes.offer(lane.current());
+            lanes.scheduleIfReady(lane.current());
           });
     }
   }
 
   /** Takes over a job whose first attempt, outside the lanes, has failed. */
   void addFailed(Job job, Failed failure, BatchDeadline deadline) {
-    processor(new LaneBatch(context, lanes, lanes.assign(job), List.of(job), deadline))
+    newProcessor(new LaneBatch(context, lanes, lanes.assign(job), List.of(job), deadline))
         .resume(failure);
   }
 
@@ -85,12 +85,12 @@ public final class LaneScheduler {
   }
 
   private void start(LaneBatch batch) {
-    processor(batch).start();
+    newProcessor(batch).start();
   }
 
-  private BatchProcessor processor(LaneBatch batch) {
+  private BatchProcessor newProcessor(LaneBatch batch) {
     if (started.isEmpty()) {
-      context.after(STALL_CHECK_NANOS, this::checkForStalls);
+      context.schedule(STALL_CHECK_NANOS, this::checkForStalls);
     }
     started.add(batch);
     return new BatchProcessor(context, committer, largeJobs, batch, this::start);
@@ -103,7 +103,7 @@ public final class LaneScheduler {
   private void checkForStalls() {
     started.removeIf(LaneBatch::hasEnded);
     if (!started.isEmpty()) {
-      context.after(STALL_CHECK_NANOS, this::checkForStalls);
+      context.schedule(STALL_CHECK_NANOS, this::checkForStalls);
       started.forEach(LaneBatch::checkForStall);
     }
   }
@@ -114,6 +114,6 @@ public final class LaneScheduler {
 
   /** Returns whether no job is in a lane or holds memory. */
   public boolean isIdle() {
-    return lanes.isEmpty() && context.memory.isFree();
+    return lanes.isEmpty() && context.memory.isUnused();
   }
 }

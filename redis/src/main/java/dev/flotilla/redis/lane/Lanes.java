@@ -47,7 +47,7 @@ final class Lanes {
       job.assignments.add(assignment);
       lane = merge(lane, assignment.lane);
     }
-    lane = lane == null ? open(job) : lane;
+    lane = lane == null ? newLane(job) : lane;
     for (Lane.Assignment assignment : job.assignments) {
       assignment.lane = lane;
     }
@@ -67,14 +67,14 @@ final class Lanes {
    * Creates a lane for the job. The lane inherits the recent conflicts of the job's keys, because a
    * lane is discarded whenever it becomes empty.
    */
-  private Lane open(Job job) {
+  private Lane newLane(Job job) {
     Lane lane = new Lane();
     if (job.mayWrite() && context.speculation.hasConflicts()) {
       long now = context.nanoTime();
       for (ByteString key : job.keys) {
         Long conflictNanos = context.speculation.lastConflict(key, now);
         if (conflictNanos != null) {
-          lane.noteConflict(conflictNanos);
+          lane.recordConflict(conflictNanos);
         }
       }
     }
@@ -86,11 +86,11 @@ final class Lanes {
    * their next command immediately.
    */
   int release(List<Job> jobs) {
-    int answeredClients = 0;
+    int returningClients = 0;
     for (Job job : jobs) {
       if (--job.source.assignment.jobs == 0) {
         job.source.assignment.lane = null;
-        answeredClients += job.mayBlock() ? 0 : 1;
+        returningClients += job.mayBlock() ? 0 : 1;
       }
       for (Lane.Assignment assignment : job.assignments) {
         if (--assignment.jobs == 0 && job.isProbe) {
@@ -101,7 +101,7 @@ final class Lanes {
         }
       }
     }
-    return answeredClients;
+    return returningClients;
   }
 
   /**
@@ -109,22 +109,22 @@ final class Lanes {
    * command. Otherwise the clients of a hot key would form two alternating halves, and need two
    * commits instead of one.
    */
-  void linger(Lane lane, int answeredClients, long batchNanos) {
+  void linger(Lane lane, int returningClients, long batchNanos) {
     long nanos = Math.min(MAX_LINGER_NANOS, batchNanos / 3);
-    if (answeredClients >= MIN_CLIENTS_TO_LINGER
+    if (returningClients >= MIN_CLIENTS_TO_LINGER
         && nanos > 0
-        && lane.linger(answeredClients * 3 / 4)) {
-      context.after(
+        && lane.linger(returningClients * 3 / 4)) {
+      context.schedule(
           nanos,
           () -> {
             lane.current().stopLingering();
-            offer(lane.current());
+            scheduleIfReady(lane.current());
           });
     }
   }
 
   /** Schedules the lane's next batch, if the lane is ready for one. */
-  void offer(Lane lane) {
+  void scheduleIfReady(Lane lane) {
     if (lane.isReady()) {
       onReady.accept(lane);
     }

@@ -59,31 +59,31 @@ final class LargeCommit {
     this.context = run.workspace.context;
     this.attempt = attempt;
     this.run = run;
-    Map<BatchKey, ByteString> notes = run.notes();
+    Map<BatchKey, ByteString> eventsByKey = run.notes();
     for (BatchKey key : run.workspace.reads.keys()) {
       if (key.version != null) {
-        add(key, key.version, notes.get(key));
+        add(key, key.version, eventsByKey.get(key));
       }
     }
     run.messages().forEach(this::addMessages);
   }
 
-  private void add(BatchKey key, BatchKey.Version version, @Nullable ByteString note) {
-    Command op = CommitPlan.withoutEdits(key, note);
+  private void add(BatchKey key, BatchKey.Version version, @Nullable ByteString encodedEvents) {
+    Command op = CommitPlan.operationWithoutEdits(key, encodedEvents);
     if (op.hasCheck()) {
       return;
     }
     // Changing the expiry makes the Raft group rewrite the value.
-    long rewritten =
+    long rewrittenBytes =
         CommandOperation.of(op).changesOnlyExpiry()
-            ? key.leftOutBytes + Objects.requireNonNull(key.stored).value().size()
+            ? key.omittedValueBytes + Objects.requireNonNull(key.stored).value().size()
             : 0;
     written.add(key);
     writes.add(
         new LargeAttempt.Write(
             key.name,
-            CommandOperation.of(op).bytes(op) + rewritten,
-            () -> run.marked(CommitPlan.withoutEdits(key, note))));
+            CommandOperation.of(op).bytes(op) + rewrittenBytes,
+            () -> run.withExemptionFlags(CommitPlan.operationWithoutEdits(key, encodedEvents))));
     if (op.hasPut() && version.edits() != null) {
       Command template = template(key);
       version
@@ -97,8 +97,8 @@ final class LargeCommit {
   }
 
   private Command template(BatchKey key) {
-    Put whole = CommitPlan.withoutEdits(key, null).getPut();
-    return run.marked(
+    Put whole = CommitPlan.operationWithoutEdits(key, null).getPut();
+    return run.withExemptionFlags(
         Command.newBuilder()
             .setPut(
                 Put.newBuilder()
@@ -117,18 +117,19 @@ final class LargeCommit {
     ByteString name = put.getPut().getKey();
     boolean isInCommit = Slots.of(name) == Slots.of(MessageLog.HEAD);
     if (isInCommit) {
-      messages.add(run.marked(put));
+      messages.add(run.withExemptionFlags(put));
     } else {
       written.add(run.workspace.reads.key(name));
       writes.add(
-          new LargeAttempt.Write(name, CommandOperation.PUT.bytes(put), () -> run.marked(put)));
+          new LargeAttempt.Write(
+              name, CommandOperation.PUT.bytes(put), () -> run.withExemptionFlags(put)));
     }
     if (isInCommit
         ? CommandOperation.bytesOfAll(messages) > TxnLimits.MAX_BYTES
-        : !MessageLog.isFirstPiece(name)) {
+        : !MessageLog.isHead(name)) {
       throw new LimitExceeded(
           "ERR a MULTI or script may publish at most "
-              + EngineErrors.mebibytes(
+              + EngineErrors.formatMebibytes(
                   isInCommit ? TxnLimits.MAX_BYTES : context.maxValueBytes.getAsInt()));
     }
   }
@@ -141,7 +142,8 @@ final class LargeCommit {
     return written.stream()
         .filter(
             key -> key.name.startsWith(prefix) && key.version != null && key.version.valueChanged())
-        .mapToLong(key -> bytesOf(key, key.current()) - bytesOf(key, key.stored) - key.leftOutBytes)
+        .mapToLong(
+            key -> bytesOf(key, key.current()) - bytesOf(key, key.stored) - key.omittedValueBytes)
         .sum();
   }
 
@@ -200,11 +202,11 @@ final class LargeCommit {
   }
 
   /** Updates the caches and wakes blocked commands after the commit. */
-  void announce() {
+  void onCommitted() {
     for (BatchKey key : written) {
       context.speculation.forget(key.name);
-      context.announce(key);
+      context.notifyKeyWritten(key);
     }
-    run.succeeded();
+    run.onSuccess();
   }
 }

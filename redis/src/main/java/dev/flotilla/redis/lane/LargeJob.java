@@ -1,9 +1,9 @@
 package dev.flotilla.redis.lane;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.client.routing.TimePart;
+import dev.flotilla.client.routing.LatencyPhase;
 import dev.flotilla.proto.operation.TxnLimits;
-import dev.flotilla.redis.lane.FullQuotas.Fill;
+import dev.flotilla.redis.lane.FullQuotas.QuotaState;
 import dev.flotilla.redis.large.AttemptFailure;
 import dev.flotilla.redis.large.LargeAttempt;
 import dev.flotilla.redis.large.LargeJobMemory;
@@ -44,7 +44,7 @@ final class LargeJob {
    */
   private static final int ROUNDS_BEFORE_WAITING = 6;
 
-  private static final int MANY_KEYS = 300;
+  private static final int MIN_KEYS_PER_PRODUCTIVE_ROUND = 300;
   private static final int MAX_ABORTS = 3;
 
   /**
@@ -61,7 +61,7 @@ final class LargeJob {
   private final Job job;
   private final long startMillis;
   private final long startNanos;
-  private Map<ByteString, Fill> fullQuotas = Map.of();
+  private Map<ByteString, QuotaState> fullQuotas = Map.of();
   private boolean publishes;
   private int aborts;
 
@@ -73,12 +73,12 @@ final class LargeJob {
     this.startNanos = context.nanoTime();
     job.tier = ExecutionTier.LENGTHY;
     // Storing a script would keep the shared list of scripts locked for all clients.
-    job.storesNoScripts |= job.runsScript;
+    job.skipsScriptStorage |= job.runsScript;
   }
 
   /** Runs the job, and returns a future that completes when the job has its result. */
   CompletableFuture<?> run() {
-    return Handover.repeat(context.environment.loop(), () -> new Try().start());
+    return Handover.repeat(context.environment.loop(), () -> new JobAttempt().start());
   }
 
   private long ageNanos() {
@@ -86,11 +86,11 @@ final class LargeJob {
   }
 
   private CompletableFuture<Boolean> backOff() {
-    CompletableFuture<Boolean> later = new CompletableFuture<>();
-    context.after(
+    CompletableFuture<Boolean> elapsed = new CompletableFuture<>();
+    context.schedule(
         Math.clamp(ageNanos() / 4, MAX_BACKOFF_NANOS / 100, MAX_BACKOFF_NANOS),
-        () -> later.complete(true));
-    return later;
+        () -> elapsed.complete(true));
+    return elapsed;
   }
 
   /**
@@ -99,24 +99,24 @@ final class LargeJob {
    * a quota that is already full, so a single large job could otherwise exceed a quota many times
    * over.
    */
-  private boolean overfillsAnotherQuota(LargeCommit writes) {
-    Map<ByteString, Fill> before = fullQuotas;
+  private boolean markOverfilledQuotas(LargeCommit writes) {
+    Map<ByteString, QuotaState> before = fullQuotas;
     fullQuotas = new LinkedHashMap<>(before);
     context
         .largeJobs
-        .quotaRoom()
+        .remainingQuota()
         .get()
-        .forEach((prefix, room) -> {
-          if (writes.addedBytes(prefix) > Math.max(room, TxnLimits.MAX_BYTES)) {
-            fullQuotas.put(prefix, Fill.OVERFULL);
+        .forEach((prefix, remainingBytes) -> {
+          if (writes.addedBytes(prefix) > Math.max(remainingBytes, TxnLimits.MAX_BYTES)) {
+            fullQuotas.put(prefix, QuotaState.OVERFULL);
           }
         });
     return !fullQuotas.equals(before);
   }
 
   /** A single attempt to execute and commit the job. */
-  private final class Try {
-    private final long beganNanos = context.nanoTime();
+  private final class JobAttempt {
+    private final long attemptStartNanos = context.nanoTime();
     private final LargeAttempt attempt =
         new LargeAttempt(
             context.router,
@@ -125,10 +125,12 @@ final class LargeJob {
             Slots.of(publishes || job.keys.isEmpty() ? MessageLog.HEAD : job.keys.getFirst()),
             startMillis,
             (FIRST_LEASE_MILLIS << aborts)
-                + (int) TimeUnit.NANOSECONDS.toMillis(ClusterTimeouts.forDistance(context.router)));
+                + (int)
+                    TimeUnit.NANOSECONDS.toMillis(
+                        ClusterTimeouts.latencyAllowanceNanos(context.router)));
     private @Nullable LargeCommit commit;
     private int rounds;
-    private int poorRounds;
+    private int unproductiveRounds;
 
     /**
      * Starts the attempt, and completes with whether another attempt should follow. Completion, and
@@ -139,7 +141,7 @@ final class LargeJob {
           .thenCompose(_ -> execute(new LockingReader(context, attempt, job)))
           .handle((_, failure) -> Optional.ofNullable(failure).map(Throwable::getCause))
           .thenCompose(failure -> attempt.release().thenApply(_ -> end(failure.orElse(null))))
-          .thenCompose(again -> again ? backOff() : CompletableFuture.completedFuture(false));
+          .thenCompose(retry -> retry ? backOff() : CompletableFuture.completedFuture(false));
     }
 
     private CompletableFuture<?> execute(LockingReader reader) {
@@ -149,32 +151,32 @@ final class LargeJob {
           .thenCompose(_ -> commit(reader));
     }
 
-    private void enter(TimePart part) {
-      batch.deadline.timer.enter(part, context.nanoTime());
+    private void enterPhase(LatencyPhase phase) {
+      batch.deadline.timer.enter(phase, context.nanoTime());
     }
 
     /**
      * Performs the pending reads and runs the job. Completes with whether another round is needed.
      */
     private CompletableFuture<Boolean> round(LockingReader reader) {
-      if (context.nanoTime() - beganNanos > LargeAttempt.MAX_IDLE_NANOS) {
-        throw BatchWorkspace.outOfTime();
+      if (context.nanoTime() - attemptStartNanos > LargeAttempt.MAX_IDLE_NANOS) {
+        throw BatchWorkspace.timeLimitExceeded();
       }
-      enter(TimePart.READING);
+      enterPhase(LatencyPhase.READING);
       return reader
           .read()
           .thenCompose(_ -> {
-            enter(TimePart.COMPUTING);
-            fullQuotas = context.fullQuotas.with(fullQuotas);
-            boolean waitsForPages = job.isCompound() && rounds >= ROUNDS_BEFORE_WAITING;
-            boolean waitsForKeys = waitsForPages && poorRounds >= 2 * ROUNDS_BEFORE_WAITING;
+            enterPhase(LatencyPhase.COMPUTING);
+            fullQuotas = context.fullQuotas.mergeWith(fullQuotas);
+            boolean waitsForPages = job.isMultiOrScript() && rounds >= ROUNDS_BEFORE_WAITING;
+            boolean waitsForKeys = waitsForPages && unproductiveRounds >= 2 * ROUNDS_BEFORE_WAITING;
             BatchWorkspace workspace =
                 new BatchWorkspace(context, reader, job, waitsForPages, waitsForKeys);
-            LaneRun run = new LaneRun(workspace, List.of(job), QuotaJudge.of(fullQuotas));
+            LaneRun run = new LaneRun(workspace, List.of(job), QuotaChecker.of(fullQuotas));
             try {
               return Handover.toLoop(
                       Handover.run(
-                          () -> compute(reader, run), context.environment.workers().lengthy()),
+                          () -> compute(reader, run), context.environment.workers().longTasks()),
                       context.environment.loop())
                   .thenApply(_ -> commit == null);
             } catch (RejectedExecutionException e) {
@@ -187,7 +189,8 @@ final class LargeJob {
       rounds++;
       int keysBefore = reader.reads.keys().size();
       run.run();
-      poorRounds += reader.reads.keys().size() - keysBefore < MANY_KEYS ? 1 : 0;
+      unproductiveRounds +=
+          reader.reads.keys().size() - keysBefore < MIN_KEYS_PER_PRODUCTIVE_ROUND ? 1 : 0;
       if (reader.failure != null) {
         throw reader.failure instanceof CompletionException wrapped
             ? wrapped
@@ -198,15 +201,15 @@ final class LargeJob {
       }
       if (!run.workspace.isDiscarded()) {
         LargeCommit writes = new LargeCommit(attempt, run);
-        commit = overfillsAnotherQuota(writes) ? null : writes;
+        commit = markOverfilledQuotas(writes) ? null : writes;
       } else if (reader.heapBytes() > job.maxLargeBytes) {
-        throw LargeJobMemory.beyond(job.maxLargeBytes);
+        throw LargeJobMemory.limitExceeded(job.maxLargeBytes);
       }
     }
 
     private CompletableFuture<?> commit(LockingReader reader) {
       LargeCommit writes = Objects.requireNonNull(commit);
-      if (writes.publishes() && attempt.anchorSlot() != Slots.of(MessageLog.HEAD)) {
+      if (writes.publishes() && attempt.primarySlot() != Slots.of(MessageLog.HEAD)) {
         publishes = true;
         throw new AttemptFailure(
             AttemptFailure.Kind.ABORTED, "it publishes, and needs another anchor");
@@ -215,24 +218,24 @@ final class LargeJob {
       if (job.mustNotCommit()) {
         throw new AttemptFailure(AttemptFailure.Kind.REFUSED, "it was withdrawn");
       }
-      enter(TimePart.COMMITTING);
+      enterPhase(LatencyPhase.COMMITTING);
       return writes.send(reader);
     }
 
     private boolean end(@Nullable Throwable failure) {
       context.events.largeTransactionEnded(
-          failure == null && job.result.exceeded == null, context.nanoTime() - beganNanos);
+          failure == null && job.result.exceeded == null, context.nanoTime() - attemptStartNanos);
       if (failure == null) {
-        Objects.requireNonNull(commit).announce();
+        Objects.requireNonNull(commit).onCommitted();
       } else if (attempt.mayHaveCommitted()) {
-        job.answer(EngineErrors.timeout("its commit got no answer"), CommandOutcome.UNKNOWN);
-      } else if (failure instanceof AttemptFailure refusal) {
-        return onRefusal(refusal);
+        job.setReply(EngineErrors.timeout("its commit got no answer"), CommandOutcome.UNKNOWN);
+      } else if (failure instanceof AttemptFailure attemptFailure) {
+        return onAttemptFailure(attemptFailure);
       } else if (failure instanceof LimitExceeded limit) {
-        job.exceed(limit);
+        job.failWithLimit(limit);
       } else {
         LOG.error("a large Redis command failed", failure);
-        job.answer(EngineErrors.INTERNAL, CommandOutcome.ANSWERED);
+        job.setReply(EngineErrors.INTERNAL, CommandOutcome.ANSWERED);
       }
       return false;
     }
@@ -241,15 +244,15 @@ final class LargeJob {
   /**
    * Sets the error reply that applies if no further attempt follows, and returns whether to retry.
    */
-  private boolean onRefusal(AttemptFailure refusal) {
-    Reply error = EngineErrors.of(refusal.failed());
-    job.answer(error, CommandOutcome.insteadOfRunning(error));
-    ByteString quota = FullQuotas.refusing(refusal.failed());
-    if (quota != null && fullQuotas.get(quota) != Fill.OVERFULL) {
-      fullQuotas = context.fullQuotas.afterRefusal(quota, fullQuotas);
+  private boolean onAttemptFailure(AttemptFailure attemptFailure) {
+    Reply error = EngineErrors.of(attemptFailure.failed());
+    job.setReply(error, CommandOutcome.ofUnexecuted(error));
+    ByteString quota = FullQuotas.rejectingQuota(attemptFailure.failed());
+    if (quota != null && fullQuotas.get(quota) != QuotaState.OVERFULL) {
+      fullQuotas = context.fullQuotas.recordRejection(quota, fullQuotas);
       return true;
     }
-    return switch (refusal.kind()) {
+    return switch (attemptFailure.kind()) {
       case YIELDED -> ageNanos() < LargeAttempt.MAX_LOCK_WAIT_NANOS;
       case ABORTED -> aborts++ < MAX_ABORTS;
       case REFUSED -> false;

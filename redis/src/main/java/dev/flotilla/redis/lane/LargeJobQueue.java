@@ -21,7 +21,7 @@ final class LargeJobQueue {
   private static final long MAX_WAIT_NANOS = TimeUnit.MINUTES.toNanos(1);
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-  private record Waiting(LaneBatch batch, Job job, boolean needsAllMemory, long sinceNanos) {}
+  private record QueuedJob(LaneBatch batch, Job job, boolean needsAllMemory, long sinceNanos) {}
 
   private final LaneContext context;
 
@@ -29,7 +29,7 @@ final class LargeJobQueue {
    * The waiting jobs. Each blocks its connection, so the number of connections bounds the length of
    * the queue.
    */
-  private final Deque<Waiting> queue = new ArrayDeque<>();
+  private final Deque<QueuedJob> queue = new ArrayDeque<>();
 
   private boolean isActive;
 
@@ -40,10 +40,10 @@ final class LargeJobQueue {
   /** Takes over a batch that consists of one job, and ends the batch when the job has finished. */
   void add(LaneBatch batch) {
     batch.leaveLane();
-    queue.addLast(new Waiting(batch, batch.jobs().getFirst(), false, context.nanoTime()));
+    queue.addLast(new QueuedJob(batch, batch.jobs().getFirst(), false, context.nanoTime()));
     if (isActive) {
       // Recording a failure makes a disconnect during a long wait cancel the job.
-      batch.deadline.noteFailure();
+      batch.deadline.recordFailure();
     } else {
       runNext(context.nanoTime());
     }
@@ -52,7 +52,7 @@ final class LargeJobQueue {
   private void runNext(long idleSinceNanos) {
     isActive = !queue.isEmpty();
     long idleNanos = context.nanoTime() - idleSinceNanos;
-    for (Waiting next : queue) {
+    for (QueuedJob next : queue) {
       next.job.maxLargeBytes = context.largeMemory.availableToJob(next.job.source.largeInputBytes);
       if (hasAllMemory(next.job)
           || (next.needsAllMemory
@@ -64,7 +64,7 @@ final class LargeJobQueue {
       }
     }
     if (isActive) {
-      context.after(POLL_NANOS, () -> runNext(idleSinceNanos));
+      context.schedule(POLL_NANOS, () -> runNext(idleSinceNanos));
     }
   }
 
@@ -72,30 +72,30 @@ final class LargeJobQueue {
     return job.maxLargeBytes == context.largeJobs.memoryBytes();
   }
 
-  private void run(Waiting next) {
+  private void run(QueuedJob next) {
     LaneBatch batch = next.batch;
-    context.largeMemory.setJobRuns(true);
+    context.largeMemory.setJobRunning(true);
     CompletableFuture<?> done =
         batch.dropCancelled() ? CompletableFuture.allOf() : new LargeJob(context, batch).run();
     var _ = Handover.toLoop(done, context.environment.loop()).whenComplete((_, _) -> end(next));
   }
 
-  private void end(Waiting ran) {
-    context.largeMemory.setJobRuns(false);
+  private void end(QueuedJob finished) {
+    context.largeMemory.setJobRunning(false);
     // The pause lets the connection account for the reply before the next job takes its memory.
-    context.after(POLL_NANOS, () -> runNext(context.nanoTime()));
-    LimitExceeded exceeded = ran.job.result.exceeded;
-    if (exceeded != null && exceeded.limit() == RedisLimit.MEMORY && !hasAllMemory(ran.job)) {
-      ran.job.answer(
+    context.schedule(POLL_NANOS, () -> runNext(context.nanoTime()));
+    LimitExceeded exceeded = finished.job.result.exceeded;
+    if (exceeded != null && exceeded.limit() == RedisLimit.MEMORY && !hasAllMemory(finished.job)) {
+      finished.job.setReply(
           EngineErrors.tryAgain("other connections hold the memory for large commands"),
           CommandOutcome.REFUSED);
-      if (!ran.needsAllMemory) {
-        ran.batch.deadline.noteFailure();
-        queue.addFirst(new Waiting(ran.batch, ran.job, true, context.nanoTime()));
+      if (!finished.needsAllMemory) {
+        finished.batch.deadline.recordFailure();
+        queue.addFirst(new QueuedJob(finished.batch, finished.job, true, context.nanoTime()));
         return;
       }
     }
-    context.events.batchEnded(ran.batch.jobs().size(), 1);
-    ran.batch.end();
+    context.events.batchEnded(finished.batch.jobs().size(), 1);
+    finished.batch.end();
   }
 }

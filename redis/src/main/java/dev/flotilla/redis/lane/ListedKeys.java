@@ -3,7 +3,7 @@ package dev.flotilla.redis.lane;
 import com.google.protobuf.ByteString;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.listing.DatabaseListing;
-import dev.flotilla.redis.listing.DatabaseListing.Question;
+import dev.flotilla.redis.listing.DatabaseListing.Query;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.syntax.Glob;
 import dev.flotilla.redis.view.DatabaseKeys;
@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * yet, it is requested, and the current run is discarded and repeated later.
  */
 final class ListedKeys implements DatabaseKeys {
-  private static final ByteString ANY = ByteString.copyFromUtf8("*");
+  private static final ByteString MATCH_ALL = ByteString.copyFromUtf8("*");
 
   /** The heap overhead of each listed key in a reply. */
   private static final long REPLY_OVERHEAD_BYTES = 64;
@@ -42,9 +42,9 @@ final class ListedKeys implements DatabaseKeys {
 
   @Override
   public Page scan(ByteString pattern, @Nullable ByteString type, long cursor, int limit) {
-    Question question =
-        new Question(
-            access.rights.user(),
+    Query query =
+        new Query(
+            access.permissions.user(),
             RedisKeys.prefix(database),
             pattern,
             type,
@@ -53,14 +53,14 @@ final class ListedKeys implements DatabaseKeys {
             false,
             null,
             maxBytes());
-    DatabaseListing.Result listed = ask(question, false);
-    return new Page(listed.cursor(), names(question, listed));
+    DatabaseListing.Result listed = fetchListing(query, false);
+    return new Page(listed.cursor(), names(query, listed));
   }
 
   @Override
   public List<ByteString> matching(ByteString pattern) {
-    Question question = all(pattern, false);
-    return names(question, ask(question, false));
+    Query query = fullQuery(pattern, false);
+    return names(query, fetchListing(query, false));
   }
 
   @Override
@@ -71,14 +71,23 @@ final class ListedKeys implements DatabaseKeys {
             .intersect(new KeyInterval(base.concat(from), null));
     List<ByteString> found = new ArrayList<>();
     // One listing suffices, unless this batch has deleted some of the listed keys.
-    for (long asked = limit; found.size() < limit && !rest.isEmpty(); asked *= 2) {
-      Question question =
-          new Question(access.rights.user(), base, ANY, null, 0, asked, false, rest, maxBytes());
-      DatabaseListing.Result listed = ask(question, false);
-      if (workspace.reads.listing(question) == null) {
+    for (long pageSize = limit; found.size() < limit && !rest.isEmpty(); pageSize *= 2) {
+      Query query =
+          new Query(
+              access.permissions.user(),
+              base,
+              MATCH_ALL,
+              null,
+              0,
+              pageSize,
+              false,
+              rest,
+              maxBytes());
+      DatabaseListing.Result listed = fetchListing(query, false);
+      if (workspace.reads.listing(query) == null) {
         throw NotReadYet.INSTANCE;
       }
-      found.addAll(names(question, listed));
+      found.addAll(names(query, listed));
       rest = rest.startingAt(Objects.requireNonNull(listed.end()));
     }
     found.sort(ByteString.unsignedLexicographicalComparator());
@@ -87,10 +96,10 @@ final class ListedKeys implements DatabaseKeys {
 
   @Override
   public long count() {
-    DatabaseListing.Result listed = ask(all(ANY, true), false);
+    DatabaseListing.Result listed = fetchListing(fullQuery(MATCH_ALL, true), false);
     long count = listed.count();
-    for (BatchKey key : written(listed)) {
-      workspace.need(key);
+    for (BatchKey key : writtenKeysIn(listed)) {
+      workspace.requireLoaded(key);
       count += (key.current() == null ? 0 : 1) - (key.stored == null ? 0 : 1);
     }
     return Math.max(0, count);
@@ -98,13 +107,13 @@ final class ListedKeys implements DatabaseKeys {
 
   @Override
   public void clear() {
-    Question question = all(ANY, false);
-    names(question, ask(question, true)).forEach(view()::erase);
+    Query query = fullQuery(MATCH_ALL, false);
+    names(query, fetchListing(query, true)).forEach(view()::deleteBlindly);
   }
 
-  private Question all(ByteString pattern, boolean countOnly) {
-    return new Question(
-        access.rights.user(),
+  private Query fullQuery(ByteString pattern, boolean countOnly) {
+    return new Query(
+        access.permissions.user(),
         RedisKeys.prefix(database),
         pattern,
         null,
@@ -127,12 +136,12 @@ final class ListedKeys implements DatabaseKeys {
     return new DatabaseView(workspace, RedisKeys.prefix(database), access);
   }
 
-  private DatabaseListing.Result ask(Question question, boolean write) {
-    access.require(question.range(), write);
-    DatabaseListing.Result listed = workspace.reads.listing(question);
+  private DatabaseListing.Result fetchListing(Query query, boolean write) {
+    access.checkAccess(query.range(), write);
+    DatabaseListing.Result listed = workspace.reads.listing(query);
     if (listed == null) {
-      workspace.miss();
-      return new DatabaseListing.Result(question.range());
+      workspace.recordMiss();
+      return new DatabaseListing.Result(query.range());
     }
     Reply.Failure error = listed.error();
     if (error != null) {
@@ -143,33 +152,33 @@ final class ListedKeys implements DatabaseKeys {
   }
 
   /** Returns the listed keys without their database prefix, adjusted for the batch's writes. */
-  private List<ByteString> names(Question question, DatabaseListing.Result listed) {
+  private List<ByteString> names(Query query, DatabaseListing.Result listed) {
     Collection<ByteString> stored = listed.keys();
     JobLimits limits = view().limits();
     if (limits.isLarge()) {
       limits.requireWritable(REPLY_OVERHEAD_BYTES * stored.size());
     }
-    List<BatchKey> written = written(listed);
+    List<BatchKey> written = writtenKeysIn(listed);
     if (!written.isEmpty()) {
-      Glob glob = Glob.of(question.pattern());
+      Glob glob = Glob.of(query.pattern());
       stored = new LinkedHashSet<>(stored);
       for (BatchKey key : written) {
         Item item = key.current();
-        if (item != null && question.accepts(glob, key.name, item.type())) {
+        if (item != null && query.accepts(glob, key.name, item.type())) {
           stored.add(key.name);
         } else {
           stored.remove(key.name);
         }
       }
     }
-    return stored.stream().map(name -> name.substring(question.prefix().size())).toList();
+    return stored.stream().map(name -> name.substring(query.prefix().size())).toList();
   }
 
-  private List<BatchKey> written(DatabaseListing.Result listed) {
+  private List<BatchKey> writtenKeysIn(DatabaseListing.Result listed) {
     List<BatchKey> written = new ArrayList<>();
     for (BatchKey key : workspace.reads.keys()) {
       if (key.version != null && listed.covers(key.name)) {
-        workspace.look(key);
+        workspace.recordRead(key);
         written.add(key);
       }
     }

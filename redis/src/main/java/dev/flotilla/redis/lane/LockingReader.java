@@ -49,16 +49,16 @@ final class LockingReader {
   LockingReader(LaneContext context, LargeAttempt attempt, Job job) {
     this.context = context;
     this.attempt = attempt;
-    this.reads = new ReadSet(context.cache);
+    this.reads = new ReadSet(context.pageCache);
     this.argumentBytes = job.heapBytes();
     boolean isTraced = context.notifications.wantsNotes() || job.source.tracksKeys;
     this.maxBytes = job.maxLargeBytes;
     this.keyBytes = KEY_OVERHEAD_BYTES + (isTraced ? TRACED_KEY_OVERHEAD_BYTES : 0);
     if (argumentBytes + (long) keyBytes * job.keys.size() > job.maxLargeBytes) {
-      throw LargeJobMemory.beyond(job.maxLargeBytes);
+      throw LargeJobMemory.limitExceeded(job.maxLargeBytes);
     }
     reads.dropUnwantedValues();
-    reads.wantDeclaredKeys(job);
+    reads.requestDeclaredKeys(job);
   }
 
   /** Returns the estimated heap size of the job's arguments and of the data it has read. */
@@ -77,15 +77,16 @@ final class LockingReader {
 
   /** Performs all pending reads. Stored scripts are not locked, because all clients share them. */
   CompletableFuture<?> read() {
-    return lock(reads.wanted().stream().filter(key -> RedisKeys.ALL_DATABASES.contains(key.name)))
-        .thenCompose(_ -> Handover.repeat(context.environment.loop(), this::readSome));
+    return lock(reads.pendingKeys().stream()
+            .filter(key -> RedisKeys.ALL_DATABASES.contains(key.name)))
+        .thenCompose(_ -> Handover.repeat(context.environment.loop(), this::readNext));
   }
 
-  private CompletableFuture<Boolean> readSome() {
+  private CompletableFuture<Boolean> readNext() {
     if (heapBytes() > maxBytes) {
-      throw LargeJobMemory.beyond(maxBytes);
+      throw LargeJobMemory.limitExceeded(maxBytes);
     }
-    if (reads.wantsKeys()) {
+    if (reads.hasPendingKeys()) {
       return attempt
           .read(reads.nextRequest(Levels.V0_6, MAX_REQUEST_KEYS, MAX_REQUEST_PAGES))
           .thenApply(results -> {
@@ -95,22 +96,22 @@ final class LockingReader {
             return true;
           });
     }
-    DatabaseListing.Question question = reads.nextListing();
-    if (question == null) {
+    DatabaseListing.Query query = reads.nextListing();
+    if (query == null) {
       return CompletableFuture.completedFuture(false);
     }
     return Handover.toLoop(
-            context.listing.list(question, bytes -> heapBytes() + bytes <= maxBytes),
+            context.listing.list(query, bytes -> heapBytes() + bytes <= maxBytes),
             context.environment.loop())
         .thenApply(result -> {
-          Failed failed = result.passingFailure();
+          Failed failed = result.transientFailure();
           if (failed != null) {
             throw new AttemptFailure(failed);
           }
           if (result.lacksMemory()) {
-            throw LargeJobMemory.beyond(maxBytes);
+            throw LargeJobMemory.limitExceeded(maxBytes);
           }
-          reads.listed(question, result);
+          reads.acceptListing(query, result);
           return true;
         });
   }
@@ -134,8 +135,8 @@ final class LockingReader {
                 results
                     .getFirst()
                     .getPartsList()
-                    .forEach(
-                        part -> context.cache.put(key.name, part.getNumber(), part.getContent()))));
+                    .forEach(part ->
+                        context.pageCache.put(key.name, part.getNumber(), part.getContent()))));
   }
 
   private void await(Supplier<CompletableFuture<?>> reading) {

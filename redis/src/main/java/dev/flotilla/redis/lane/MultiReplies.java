@@ -16,15 +16,15 @@ public final class MultiReplies {
    */
   private static final long MAX_BYTES = 128 << 20;
 
-  private static final String LIMIT =
-      "the replies of a MULTI may take at most " + EngineErrors.mebibytes(MAX_BYTES);
+  private static final String LIMIT_MESSAGE =
+      "the replies of a MULTI may take at most " + EngineErrors.formatMebibytes(MAX_BYTES);
 
-  static final String TOO_LARGE = "ERR " + LIMIT;
+  static final String TOO_LARGE = "ERR " + LIMIT_MESSAGE;
 
   /**
    * The error that replaces an oversized reply if the command runs after the MULTI has committed.
    */
-  public static final Reply DROPPED = Reply.error("ERR the command has run, but " + LIMIT);
+  public static final Reply DROPPED = Reply.error("ERR the command has run, but " + LIMIT_MESSAGE);
 
   private long bytes;
 

@@ -9,18 +9,18 @@ public final class ReadMemory {
    */
   private static final long SMALL_BYTES = 64 << 10;
 
-  private long heldBytes;
+  private long usedBytes;
 
   /**
    * Updates a batch's memory usage. Returns false if the batch has grown and the total exceeds the
    * limit.
    */
-  public boolean hold(long before, long now) {
-    heldBytes += now - before;
-    return now <= Math.max(before, SMALL_BYTES) || heldBytes <= MAX_BYTES;
+  public boolean resize(long oldBytes, long newBytes) {
+    usedBytes += newBytes - oldBytes;
+    return newBytes <= Math.max(oldBytes, SMALL_BYTES) || usedBytes <= MAX_BYTES;
   }
 
-  boolean isFree() {
-    return heldBytes == 0;
+  boolean isUnused() {
+    return usedBytes == 0;
   }
 }

@@ -48,23 +48,22 @@ final class ReadSet {
    * A dummy key that is read only to obtain a Raft group's clock, which is reported even for an
    * absent key.
    */
-  private static final ByteString CLOCK = ByteString.copyFromUtf8("redis/clock");
+  private static final ByteString CLOCK_KEY = ByteString.copyFromUtf8("redis/clock");
 
   /**
    * The number of keys above which a large (multi-step) transaction keeps only tiny values, unless
    * a command has requested them.
    */
-  private static final int FEW_KEYS = 1_024;
+  private static final int MAX_KEYS_WITH_VALUES = 1_024;
 
   private static final int TINY_VALUE_BYTES = 32;
 
   private final PageCache cache;
   private final Map<ByteString, BatchKey> keys = new LinkedHashMap<>();
-  private final List<BatchKey> wanted = new ArrayList<>();
-  private final Map<DatabaseListing.Question, DatabaseListing.Result> listings =
-      new LinkedHashMap<>();
-  private final Set<DatabaseListing.Question> wantedListings = new LinkedHashSet<>();
-  private List<BatchKey> asked = List.of();
+  private final List<BatchKey> pendingKeys = new ArrayList<>();
+  private final Map<DatabaseListing.Query, DatabaseListing.Result> listings = new LinkedHashMap<>();
+  private final Set<DatabaseListing.Query> pendingListings = new LinkedHashSet<>();
+  private List<BatchKey> keysInFlight = List.of();
   private int requests;
   private boolean firstIsSnapshot;
   private boolean speculative;
@@ -98,10 +97,10 @@ final class ReadSet {
     dropsUnwantedValues = true;
   }
 
-  private boolean wantsOnlyTinyValue(BatchKey key) {
+  private boolean keepsOnlyTinyValue(BatchKey key) {
     return dropsUnwantedValues
-        && keys.size() > FEW_KEYS
-        && key.wantedStringBytes != Integer.MAX_VALUE;
+        && keys.size() > MAX_KEYS_WITH_VALUES
+        && key.maxStringBytes != Integer.MAX_VALUE;
   }
 
   /**
@@ -129,7 +128,7 @@ final class ReadSet {
   /**
    * Returns {@link #clockMillis()} if it is known, or else an estimate that errs on the late side.
    */
-  long roughMillis() {
+  long approximateClockMillis() {
     return clockMillis != 0 ? clockMillis : estimatedMillis;
   }
 
@@ -141,37 +140,37 @@ final class ReadSet {
    * Returns whether the key was read by the first request, and that request read a consistent
    * snapshot.
    */
-  boolean isOfSnapshot(BatchKey key) {
-    return firstIsSnapshot && key.request == 1 && !key.speculative;
+  boolean isFromSnapshot(BatchKey key) {
+    return firstIsSnapshot && key.requestNumber == 1 && !key.speculative;
   }
 
   // ---- pending reads ----
 
-  void want(BatchKey key) {
-    if (key.wantedParts == null) {
-      key.wantedParts = Set.of();
-      wanted.add(key);
+  void request(BatchKey key) {
+    if (key.pendingParts == null) {
+      key.pendingParts = Set.of();
+      pendingKeys.add(key);
     }
   }
 
   /** Requests the key with its full value, regardless of size. */
-  void wantValue(BatchKey key) {
-    want(key);
-    key.wantedStringBytes = Integer.MAX_VALUE;
+  void requestValue(BatchKey key) {
+    request(key);
+    key.maxStringBytes = Integer.MAX_VALUE;
   }
 
-  void wantDeclaredKeys(Job job) {
+  void requestDeclaredKeys(Job job) {
     if (job.watched != null) {
-      job.watched.keySet().forEach(key -> want(key(key)));
+      job.watched.keySet().forEach(key -> request(key(key)));
     }
     for (Invocation command : job.commands) {
       if (command.spec().has(CommandFlag.CALLS_FUNCTION)) {
-        want(key(RedisKeys.ROOT.concat(RedisKeys.FUNCTIONS)));
+        request(key(RedisKeys.ROOT.concat(RedisKeys.FUNCTIONS)));
       }
-      if (!command.isBlind()) {
+      if (!command.isBlindWrite()) {
         for (ByteString key : command.keys()) {
           if (key.size() <= RedisKeys.MAX_KEY_BYTES) {
-            wantFor(command.spec(), key(key));
+            requestFor(command.spec(), key(key));
           }
         }
       }
@@ -179,21 +178,21 @@ final class ReadSet {
   }
 
   /** Requests a declared key, with as much of its value as the command probably needs. */
-  private void wantFor(CommandSpec command, BatchKey key) {
-    want(key);
+  private void requestFor(CommandSpec command, BatchKey key) {
+    request(key);
     if (command.has(CommandFlag.READS_STRINGS)) {
-      wantValue(key);
+      requestValue(key);
     } else if (command.has(CommandFlag.RUNS_SCRIPT)) {
-      key.wantedStringBytes = Math.max(key.wantedStringBytes, SCRIPT_STRING_BYTES);
+      key.maxStringBytes = Math.max(key.maxStringBytes, SCRIPT_STRING_BYTES);
     }
   }
 
-  void want(BatchKey key, long part) {
-    want(key);
-    Set<Long> parts = key.wantedParts;
+  void request(BatchKey key, long part) {
+    request(key);
+    Set<Long> parts = key.pendingParts;
     if (parts == null || parts.isEmpty()) {
       parts = new LinkedHashSet<>();
-      key.wantedParts = parts;
+      key.pendingParts = parts;
     }
     parts.add(part);
   }
@@ -202,13 +201,13 @@ final class ReadSet {
    * Requests the clock. Speculatively read keys are read again, because the clocks of their groups
    * decide their expiry.
    */
-  void wantClock() {
-    if (wanted.isEmpty()) {
+  void requestClock() {
+    if (pendingKeys.isEmpty()) {
       List<BatchKey> known = keys().stream().filter(BatchKey::isRead).toList();
       if (speculative && !known.isEmpty()) {
-        known.forEach(this::want);
+        known.forEach(this::request);
       } else {
-        want(key(CLOCK));
+        request(key(CLOCK_KEY));
       }
     }
   }
@@ -217,13 +216,13 @@ final class ReadSet {
    * Requests everything that an earlier attempt has read, which this attempt will probably need
    * too.
    */
-  void wantAllOf(ReadSet earlier) {
+  void requestAllOf(ReadSet earlier) {
     for (BatchKey old : earlier.keys()) {
       if (old.isRead()) {
         BatchKey key = key(old.name);
-        want(key);
-        key.wantedStringBytes = Math.max(key.wantedStringBytes, old.wantedStringBytes);
-        old.parts.keySet().forEach(part -> want(key, part));
+        request(key);
+        key.maxStringBytes = Math.max(key.maxStringBytes, old.maxStringBytes);
+        old.parts.keySet().forEach(part -> request(key, part));
       }
     }
   }
@@ -234,40 +233,40 @@ final class ReadSet {
    * locked.
    */
   boolean speculate(SpeculativeReads speculation, long nowNanos) {
-    int before = wanted.size();
+    int before = pendingKeys.size();
     List<@Nullable CachedRecord> records = new ArrayList<>(before);
-    for (BatchKey key : wanted) {
+    for (BatchKey key : pendingKeys) {
       records.add(
-          key.isRead() || !needsOnlyRecord(key) ? null : speculation.of(key.name, nowNanos));
+          key.isRead() || !needsOnlyRecord(key) ? null : speculation.lookup(key.name, nowNanos));
     }
     boolean hasAll = !records.contains(null);
     for (int i = 0; i < before; i++) {
-      BatchKey key = wanted.get(i);
+      BatchKey key = pendingKeys.get(i);
       CachedRecord record = records.get(i);
-      if (record != null && (hasAll || speculation.isOfOwnCommit(key.name))) {
+      if (record != null && (hasAll || speculation.isFromOwnCommit(key.name))) {
         if (!speculative) {
           speculative = true;
-          estimatedMillis = speculation.latestMillis(key.name);
+          estimatedMillis = speculation.estimateClockMillis(key.name);
           requests++;
         }
         key.speculative = true;
         if (FieldExpiry.of(record.type(), record.value()) != null) {
-          key.estimatedMillis = speculation.latestMillis(key.name);
+          key.estimatedMillis = speculation.estimateClockMillis(key.name);
         }
-        take(key, record);
+        loadFromCache(key, record);
       }
     }
-    wanted.removeIf(key -> key.wantedParts == null);
-    return wanted.size() < before;
+    pendingKeys.removeIf(key -> key.pendingParts == null);
+    return pendingKeys.size() < before;
   }
 
   private static boolean needsOnlyRecord(BatchKey key) {
-    return key.leftOutBytes == 0 && Objects.requireNonNull(key.wantedParts).isEmpty();
+    return key.omittedValueBytes == 0 && Objects.requireNonNull(key.pendingParts).isEmpty();
   }
 
-  private void take(BatchKey key, CachedRecord record) {
-    key.take(record, requests);
-    key.wantedParts = null;
+  private void loadFromCache(BatchKey key, CachedRecord record) {
+    key.loadFromCache(record, requests);
+    key.pendingParts = null;
     bytes += record.value().size();
   }
 
@@ -275,28 +274,29 @@ final class ReadSet {
    * Returns the pending keys if a single cache lookup can serve them all, and otherwise null. Keys
    * that are already loaded need only the clock.
    */
-  @Nullable List<BatchKey> wantedRecords() {
-    return wanted.size() <= Lookup.MAX_KEYS && wanted.stream().allMatch(ReadSet::needsOnlyRecord)
-        ? List.copyOf(wanted)
+  @Nullable List<BatchKey> cacheablePendingKeys() {
+    return pendingKeys.size() <= Lookup.MAX_KEYS
+            && pendingKeys.stream().allMatch(ReadSet::needsOnlyRecord)
+        ? List.copyOf(pendingKeys)
         : null;
   }
 
   /**
    * Stores the result of a cache lookup for the given keys, which must include all pending reads.
    */
-  void accept(List<BatchKey> named, Lookup lookup, boolean snapshot) {
+  void accept(List<BatchKey> lookupKeys, Lookup lookup, boolean snapshot) {
     requests++;
     firstIsSnapshot |= snapshot && requests == 1;
     clockMillis = Math.max(clockMillis, lookup.groupMillis());
-    for (int i = 0; i < named.size(); i++) {
-      BatchKey key = named.get(i);
-      key.noteClock(lookup.groupMillis(i));
+    for (int i = 0; i < lookupKeys.size(); i++) {
+      BatchKey key = lookupKeys.get(i);
+      key.recordClock(lookup.groupMillis(i));
       if (!key.isRead()) {
-        take(key, lookup.record(i));
+        loadFromCache(key, lookup.record(i));
       }
-      key.wantedParts = null;
+      key.pendingParts = null;
     }
-    wanted.clear();
+    pendingKeys.clear();
   }
 
   /**
@@ -308,32 +308,32 @@ final class ReadSet {
   }
 
   /** Returns the listing, or requests it and returns null if it is not read yet. */
-  DatabaseListing.@Nullable Result listing(DatabaseListing.Question question) {
-    DatabaseListing.Result result = listings.get(question);
+  DatabaseListing.@Nullable Result listing(DatabaseListing.Query query) {
+    DatabaseListing.Result result = listings.get(query);
     if (result == null) {
-      wantedListings.add(question);
+      pendingListings.add(query);
     }
     return result;
   }
 
   // ---- requests and responses ----
 
-  DatabaseListing.@Nullable Question nextListing() {
-    return wantedListings.isEmpty() ? null : wantedListings.iterator().next();
+  DatabaseListing.@Nullable Query nextListing() {
+    return pendingListings.isEmpty() ? null : pendingListings.iterator().next();
   }
 
-  void listed(DatabaseListing.Question question, DatabaseListing.Result result) {
-    wantedListings.remove(question);
-    listings.put(question, result);
+  void acceptListing(DatabaseListing.Query query, DatabaseListing.Result result) {
+    pendingListings.remove(query);
+    listings.put(query, result);
     bytes += result.bytes();
   }
 
-  List<BatchKey> wanted() {
-    return wanted;
+  List<BatchKey> pendingKeys() {
+    return pendingKeys;
   }
 
-  boolean wantsKeys() {
-    return !wanted.isEmpty();
+  boolean hasPendingKeys() {
+    return !pendingKeys.isEmpty();
   }
 
   /**
@@ -343,29 +343,31 @@ final class ReadSet {
   List<Command> nextRequest(int level, int maxKeys, int maxParts) {
     List<Command> ops = new ArrayList<>();
     int parts = 0;
-    int room = TxnLimits.maxBytes(level);
-    for (BatchKey key : wanted) {
-      room -= key.name.size();
-      if (room < TxnLimits.PART_OVERHEAD_BYTES || ops.size() == maxKeys || parts == maxParts) {
+    int remainingBytes = TxnLimits.maxBytes(level);
+    for (BatchKey key : pendingKeys) {
+      remainingBytes -= key.name.size();
+      if (remainingBytes < TxnLimits.PART_OVERHEAD_BYTES
+          || ops.size() == maxKeys
+          || parts == maxParts) {
         break;
       }
       Read.Builder read = Read.newBuilder().setKey(key.name).setAnyType(true);
       if (key.isRead()) {
-        read.setOmitValue(key.leftOutBytes == 0 || key.leftOutBytes > key.wantedStringBytes);
-      } else if (level >= Levels.V0_5 && key.wantedStringBytes != Integer.MAX_VALUE) {
-        read.setMaxStringBytes(wantsOnlyTinyValue(key) ? TINY_VALUE_BYTES : key.wantedStringBytes);
+        read.setOmitValue(key.omittedValueBytes == 0 || key.omittedValueBytes > key.maxStringBytes);
+      } else if (level >= Levels.V0_5 && key.maxStringBytes != Integer.MAX_VALUE) {
+        read.setMaxStringBytes(keepsOnlyTinyValue(key) ? TINY_VALUE_BYTES : key.maxStringBytes);
       }
-      for (long part : Objects.requireNonNull(key.wantedParts)) {
-        if (room < TxnLimits.PART_OVERHEAD_BYTES || parts == maxParts) {
+      for (long part : Objects.requireNonNull(key.pendingParts)) {
+        if (remainingBytes < TxnLimits.PART_OVERHEAD_BYTES || parts == maxParts) {
           break;
         }
-        room -= TxnLimits.PART_OVERHEAD_BYTES;
+        remainingBytes -= TxnLimits.PART_OVERHEAD_BYTES;
         parts++;
         read.addParts(part);
       }
       ops.add(Command.newBuilder().setRead(read).build());
     }
-    asked = List.copyOf(wanted.subList(0, ops.size()));
+    keysInFlight = List.copyOf(pendingKeys.subList(0, ops.size()));
     return ops;
   }
 
@@ -379,16 +381,17 @@ final class ReadSet {
     requests++;
     firstIsSnapshot |= snapshot && requests == 1;
     boolean unchanged = true;
-    for (int i = 0; i < asked.size(); i++) {
+    for (int i = 0; i < keysInFlight.size(); i++) {
       CommandResult result = results.get(i);
       if (result.getStatus() != Status.STATUS_VALUE_TOO_LARGE) {
-        BatchKey key = asked.get(i);
-        boolean mustStay = key.isRead() && (key.checked || key.leftOutBytes > 0);
-        unchanged &= !mustStay || key.changeRevision == revisionOf(result);
+        BatchKey key = keysInFlight.get(i);
+        boolean mustBeUnchanged =
+            key.isRead() && (key.needsValidation || key.omittedValueBytes > 0);
+        unchanged &= !mustBeUnchanged || key.changeRevision == revisionOf(result);
         accept(key, result);
       }
     }
-    wanted.subList(0, asked.size()).removeIf(key -> key.wantedParts == null);
+    pendingKeys.subList(0, keysInFlight.size()).removeIf(key -> key.pendingParts == null);
     return unchanged;
   }
 
@@ -399,44 +402,44 @@ final class ReadSet {
   private void accept(BatchKey key, CommandResult result) {
     boolean present = result.getStatus() == Status.STATUS_OK;
     clockMillis = Math.max(clockMillis, result.getClockMillis());
-    key.noteClock(result.getClockMillis());
+    key.recordClock(result.getClockMillis());
     if (!key.isRead()) {
-      key.request = requests;
+      key.requestNumber = requests;
       key.changeRevision = revisionOf(result);
       if (present) {
         Item item = Item.ofStored(result.getType(), result.getValue(), result.getExpiresAtMillis());
-        boolean drops = wantsOnlyTinyValue(key) && result.getValue().size() > TINY_VALUE_BYTES;
+        boolean drops = keepsOnlyTinyValue(key) && result.getValue().size() > TINY_VALUE_BYTES;
         key.stored = drops ? new Item(item.type(), ByteString.EMPTY, item.expiresAtMillis()) : item;
-        key.leftOutBytes = drops ? result.getValue().size() : result.getValueBytes();
+        key.omittedValueBytes = drops ? result.getValue().size() : result.getValueBytes();
         bytes += key.stored.value().size();
       }
     } else if (key.stored != null
         && result.hasValue()
         && key.changeRevision == revisionOf(result)) {
       key.stored = new Item(key.stored.type(), result.getValue(), key.stored.expiresAtMillis());
-      key.leftOutBytes = 0;
+      key.omittedValueBytes = 0;
       bytes += result.getValue().size();
     }
-    Set<Long> parts = Objects.requireNonNull(key.wantedParts);
+    Set<Long> parts = Objects.requireNonNull(key.pendingParts);
     if (!parts.isEmpty()) {
       acceptParts(key, parts, result);
     }
     if (parts.isEmpty()) {
-      key.wantedParts = null;
+      key.pendingParts = null;
     }
   }
 
-  private void acceptParts(BatchKey key, Set<Long> wantedParts, CommandResult result) {
+  private void acceptParts(BatchKey key, Set<Long> pendingParts, CommandResult result) {
     if (key.parts.isEmpty()) {
       key.parts = new LinkedHashMap<>();
     }
     if (result.getStatus() != Status.STATUS_OK || result.getTypeValue() == 0) {
-      wantedParts.forEach(number -> key.parts.put(number, ByteString.EMPTY));
-      wantedParts.clear();
+      pendingParts.forEach(number -> key.parts.put(number, ByteString.EMPTY));
+      pendingParts.clear();
       return;
     }
     for (StoredPart part : result.getPartsList()) {
-      wantedParts.remove(part.getNumber());
+      pendingParts.remove(part.getNumber());
       key.parts.put(part.getNumber(), part.getContent());
       bytes += part.getContent().size();
       pageBytes += part.getContent().size();

@@ -1,6 +1,6 @@
 package dev.flotilla.redis.lane;
 
-import dev.flotilla.client.routing.TimePart;
+import dev.flotilla.client.routing.LatencyPhase;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -9,24 +9,24 @@ import java.util.concurrent.TimeUnit;
  */
 enum RetryCause {
   /** A key has changed since it was read. */
-  CONFLICT(0, TimePart.LOCK),
+  CONFLICT(0, LatencyPhase.LOCK),
   /** An older batch has reserved a key, which keeps younger batches from writing it. */
-  RESERVED(8, TimePart.LOCK),
+  RESERVED(8, LatencyPhase.LOCK),
   /** Another batch is about to commit a write to one of the keys. */
-  WRITER_AHEAD(1, TimePart.LOCK),
+  WRITER_AHEAD(1, LatencyPhase.LOCK),
   /** A transaction holds a key's lock. */
-  LOCKED(100, TimePart.LOCK),
+  LOCKED(100, LatencyPhase.LOCK),
   /** The balancer or a node has no capacity. */
-  OVERLOAD(100, TimePart.QUEUED),
-  GROUP_DOWN(100, TimePart.LEADER);
+  OVERLOAD(100, LatencyPhase.QUEUED),
+  GROUP_DOWN(100, LatencyPhase.LEADER);
 
   final long maxBackoffNanos;
 
   /** The category to which the slow log attributes the backoff time. */
-  final TimePart waitsFor;
+  final LatencyPhase waitCategory;
 
-  RetryCause(int maxBackoffMillis, TimePart waitsFor) {
+  RetryCause(int maxBackoffMillis, LatencyPhase waitCategory) {
     this.maxBackoffNanos = TimeUnit.MILLISECONDS.toNanos(maxBackoffMillis);
-    this.waitsFor = waitsFor;
+    this.waitCategory = waitCategory;
   }
 }

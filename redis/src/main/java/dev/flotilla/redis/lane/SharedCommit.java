@@ -1,8 +1,8 @@
 package dev.flotilla.redis.lane;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.client.routing.Persistence;
-import dev.flotilla.client.routing.TimePart;
+import dev.flotilla.client.routing.LatencyPhase;
+import dev.flotilla.client.routing.RetryPolicy;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvAnswer.Failed;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
@@ -22,7 +22,7 @@ import java.util.stream.Stream;
  * serves as that request's retry policy. The commits are either independent single-key writes, or
  * are merged into one transaction.
  */
-final class SharedCommit implements Persistence {
+final class SharedCommit implements RetryPolicy {
   static final int MAX_OPS = 256;
   private static final int MAX_BYTES = 256 << 10;
 
@@ -58,17 +58,17 @@ final class SharedCommit implements Persistence {
     List<KvRequest.Write> writes =
         members.stream().map(member -> new KvRequest.Write(member.ops.getFirst())).toList();
     List<CompletableFuture<KvAnswer>> answers =
-        context.router.executeAll(writes, context.call(shared));
+        context.router.executeAll(writes, context.callOptions(shared));
     for (int i = 0; i < members.size(); i++) {
       var _ =
           answers
               .get(i)
-              .thenApply(SharedCommit::ofWrite)
+              .thenApply(SharedCommit::toTransactionAnswer)
               .thenAccept(members.get(i).answer::complete);
     }
   }
 
-  private static KvAnswer ofWrite(KvAnswer answer) {
+  private static KvAnswer toTransactionAnswer(KvAnswer answer) {
     return switch (answer) {
       case KvAnswer.Written written ->
           new KvAnswer.Committed(written.group(), written.term(), List.of(written.result()));
@@ -99,23 +99,23 @@ final class SharedCommit implements Persistence {
   /**
    * Sends the members' operations as one transaction.
    *
-   * @param onRefusal runs, on any thread, if a transaction of several batches does not commit
+   * @param onNotCommitted runs, on any thread, if a transaction of several batches does not commit
    */
-  void sendTransaction(LaneContext context, Runnable onRefusal) {
+  void sendTransaction(LaneContext context, Runnable onNotCommitted) {
     failsFast = members.size() > 1;
     KvRequest request = KvRequest.Txn.ordered(ops, members.getFirst().batch.reservations.owner);
     var _ =
         context
             .router
-            .execute(request, context.call(this))
+            .execute(request, context.callOptions(this))
             .thenAccept(answer -> {
               if (failsFast && !(answer instanceof KvAnswer.Committed)) {
-                onRefusal.run();
+                onNotCommitted.run();
               }
-              answerMembers(answer);
+              completeMembers(answer);
             })
-            .exceptionally(bug -> {
-              fail(members, bug);
+            .exceptionally(unexpected -> {
+              fail(members, unexpected);
               return null;
             });
   }
@@ -123,15 +123,15 @@ final class SharedCommit implements Persistence {
   /**
    * Fails all members after an unexpected exception, so that their connections do not wait forever.
    */
-  static void fail(List<Member> members, Throwable bug) {
-    members.forEach(member -> member.answer.completeExceptionally(bug));
+  static void fail(List<Member> members, Throwable unexpected) {
+    members.forEach(member -> member.answer.completeExceptionally(unexpected));
   }
 
-  private void answerMembers(KvAnswer answer) {
+  private void completeMembers(KvAnswer answer) {
     int from = 0;
     for (Member member : members) {
       int to = from + member.ops.size();
-      member.answer.complete(failsFast ? partOf(answer, from, to) : answer);
+      member.answer.complete(failsFast ? sliceAnswer(answer, from, to) : answer);
       from = to;
     }
   }
@@ -140,7 +140,7 @@ final class SharedCommit implements Persistence {
    * Returns one batch's share of the response. A rejection that another batch may have caused is
    * reported as a transient failure.
    */
-  private static KvAnswer partOf(KvAnswer shared, int from, int to) {
+  private static KvAnswer sliceAnswer(KvAnswer shared, int from, int to) {
     if (shared instanceof KvAnswer.Committed committed) {
       List<CommandResult> all = committed.results();
       return new KvAnswer.Committed(
@@ -160,14 +160,15 @@ final class SharedCommit implements Persistence {
   }
 
   @Override
-  public boolean mayRepeat(boolean inDoubt) {
-    long willing = members.stream().filter(member -> member.batch.mayRepeat(inDoubt)).count();
+  public boolean mayRetry(boolean inDoubt) {
+    long retryingMembers =
+        members.stream().filter(member -> member.batch.mayRetry(inDoubt)).count();
     if (inDoubt) {
       wasInDoubt = true;
     }
     return inDoubt || (failsFast && wasInDoubt)
-        ? willing > 0
-        : !failsFast && willing == members.size();
+        ? retryingMembers > 0
+        : !failsFast && retryingMembers == members.size();
   }
 
   /**
@@ -178,18 +179,18 @@ final class SharedCommit implements Persistence {
   public boolean awaitsOutcome() {
     boolean waits = members.stream().anyMatch(member -> member.batch.wantsOutcome());
     if (waits) {
-      members.forEach(member -> member.batch.noteInDoubt());
+      members.forEach(member -> member.batch.markInDoubt());
     }
     return waits;
   }
 
   @Override
-  public void waited(TimePart part, int group, long fromNanos, long toNanos) {
-    members.forEach(member -> member.batch.waited(part, group, fromNanos, toNanos));
+  public void onWait(LatencyPhase phase, int group, long fromNanos, long toNanos) {
+    members.forEach(member -> member.batch.onWait(phase, group, fromNanos, toNanos));
   }
 
   @Override
-  public void beganAgain() {
-    members.forEach(member -> member.batch.beganAgain());
+  public void onRetry() {
+    members.forEach(member -> member.batch.onRetry());
   }
 }

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class SpeculativeReads {
   private static final int MAX_CONFLICTS = 512;
-  private static final long CONFLICT_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long CONFLICT_TTL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final RollCalls cache;
 
@@ -34,14 +34,17 @@ final class SpeculativeReads {
    * Returns the cached record, or null if the key is uncached, contended or internal. Validating an
    * internal key, such as a stored script, would add its Raft group to every commit.
    */
-  @Nullable CachedRecord of(ByteString key, long nowNanos) {
+  @Nullable CachedRecord lookup(ByteString key, long nowNanos) {
     boolean isContended = lastConflict(key, nowNanos) != null;
-    return isContended || !RedisKeys.ALL_DATABASES.contains(key) ? null : cache.guess(key);
+    return isContended || !RedisKeys.ALL_DATABASES.contains(key)
+        ? null
+        : cache.readSpeculatively(key);
   }
 
   /** Returns the time of the key's last conflict, or null if there was no recent one. */
   @Nullable Long lastConflict(ByteString key, long nowNanos) {
-    while (!conflicts.isEmpty() && nowNanos - conflicts.firstEntry().getValue() >= CONFLICT_NANOS) {
+    while (!conflicts.isEmpty()
+        && nowNanos - conflicts.firstEntry().getValue() >= CONFLICT_TTL_NANOS) {
       conflicts.pollFirstEntry();
     }
     return conflicts.isEmpty() ? null : conflicts.get(key);
@@ -51,15 +54,15 @@ final class SpeculativeReads {
     return !conflicts.isEmpty();
   }
 
-  boolean isOfOwnCommit(ByteString key) {
-    return cache.isRemembered(key);
+  boolean isFromOwnCommit(ByteString key) {
+    return cache.isSpeculative(key);
   }
 
   /**
    * Returns an estimate of the clock of the key's group that errs on the late side, or 0 if the
    * clock is unknown.
    */
-  long latestMillis(ByteString key) {
+  long estimateClockMillis(ByteString key) {
     return cache.latestMillis(key);
   }
 
@@ -71,7 +74,7 @@ final class SpeculativeReads {
       return;
     }
     FieldExpiry fields = item == null ? null : item.fieldExpiry();
-    cache.remember(
+    cache.putSpeculative(
         key.name,
         item == null
             ? CachedRecord.ABSENT
@@ -80,16 +83,16 @@ final class SpeculativeReads {
                 fields == null ? item.value() : fields.replaceIn(item.value()),
                 0,
                 changeRevision,
-                fields == null ? item.expiresAtMillis() : fields.endsAt(),
+                fields == null ? item.expiresAtMillis() : fields.effectiveExpiry(),
                 key.mayKeepParts()));
   }
 
   void forget(ByteString key) {
-    cache.forget(key);
+    cache.invalidate(key);
   }
 
   /** Suspends speculation on the key, because a failed commit costs more than the saved read. */
-  void noteConflict(ByteString key, long nowNanos) {
+  void recordConflict(ByteString key, long nowNanos) {
     conflicts.putLast(key, nowNanos);
     if (conflicts.size() > MAX_CONFLICTS) {
       conflicts.pollFirstEntry();

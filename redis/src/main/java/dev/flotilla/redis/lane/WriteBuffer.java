@@ -33,7 +33,7 @@ final class WriteBuffer {
   private static final int MESSAGE_OVERHEAD_BYTES = 64;
 
   /** The heap overhead of one edited page of a large job, until the page has been sent. */
-  private static final int LARGE_EDIT_BYTES = 200;
+  private static final int LARGE_EDIT_OVERHEAD_BYTES = 200;
 
   record Savepoint(int undos, int messages, long bytes) {}
 
@@ -117,22 +117,22 @@ final class WriteBuffer {
     return new Savepoint(undos.size(), messages.size(), bytes);
   }
 
-  void rollBack(Savepoint point) {
-    while (undos.size() > point.undos) {
+  void rollBack(Savepoint savepoint) {
+    while (undos.size() > savepoint.undos) {
       undos.removeLast().apply();
     }
-    if (messages.size() > point.messages) {
-      messages.subList(point.messages, messages.size()).clear();
+    if (messages.size() > savepoint.messages) {
+      messages.subList(savepoint.messages, messages.size()).clear();
     }
-    bytes = point.bytes;
+    bytes = savepoint.bytes;
   }
 
   /**
    * Releases a savepoint. Only the entries needed to undo the whole job are kept, so that a script
    * that writes one key repeatedly does not retain all its versions.
    */
-  void release(Savepoint point) {
-    for (int i = undos.size() - 1; i >= point.undos; i--) {
+  void release(Savepoint savepoint) {
+    for (int i = undos.size() - 1; i >= savepoint.undos; i--) {
       if (undos.get(i).job() == job) {
         // Only one entry remains for each key and part, so the order of the entries does not
         // matter.
@@ -146,9 +146,9 @@ final class WriteBuffer {
    * Visits each key written since the savepoint once, together with the key's version at the
    * savepoint.
    */
-  void forEachChange(Savepoint point, BiConsumer<BatchKey, BatchKey.@Nullable Version> action) {
+  void forEachChange(Savepoint savepoint, BiConsumer<BatchKey, BatchKey.@Nullable Version> action) {
     Set<ByteString> seen = new HashSet<>();
-    for (Undo undo : undos.subList(point.undos, undos.size())) {
+    for (Undo undo : undos.subList(savepoint.undos, undos.size())) {
       if (undo instanceof KeyUndo change && seen.add(change.key.name)) {
         action.accept(change.key, change.old);
       }
@@ -174,7 +174,7 @@ final class WriteBuffer {
     Map<Long, BatchKey.Edit> edits = source.version == null ? null : source.version.edits();
     edits = edits == null ? null : new LinkedHashMap<>(edits);
     set(target, new BatchKey.Version(item, 0, true, true, edits, source.partsOwner(), job));
-    grow(edits == null ? 0 : edits.size() * LARGE_EDIT_BYTES);
+    grow(edits == null ? 0 : edits.size() * LARGE_EDIT_OVERHEAD_BYTES);
   }
 
   /** Updates the key, and keeps its parts. The key's current state must be known. */
@@ -219,7 +219,7 @@ final class WriteBuffer {
         number,
         new BatchKey.Edit(dropped || memory != null ? ByteString.EMPTY : stored, after, job));
     undos.add(new PartUndo(edits, number, old));
-    int overhead = memory == null ? TxnLimits.PART_OVERHEAD_BYTES : LARGE_EDIT_BYTES;
+    int overhead = memory == null ? TxnLimits.PART_OVERHEAD_BYTES : LARGE_EDIT_OVERHEAD_BYTES;
     grow(after.size() - (old == null ? -overhead : old.after().size()));
   }
 
@@ -235,8 +235,8 @@ final class WriteBuffer {
     return item == null ? 0 : item.value().size();
   }
 
-  void grow(int more) {
-    bytes += more;
+  void grow(int deltaBytes) {
+    bytes += deltaBytes;
     if (memory != null) {
       memory.check();
     } else if (bytes > MAX_BYTES) {
@@ -244,7 +244,7 @@ final class WriteBuffer {
       throw JobLimits.ORDINARY.exceeded(
           EngineErrors.tooMuchWritten(TxnLimits.MAX_BYTES)
               + ", in values and pages of at most "
-              + EngineErrors.mebibytes(MAX_BYTES));
+              + EngineErrors.formatMebibytes(MAX_BYTES));
     }
   }
 }

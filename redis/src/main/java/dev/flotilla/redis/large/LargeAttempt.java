@@ -46,7 +46,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LargeAttempt {
 
-  private static final long RENEWAL_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long RENEWAL_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /**
    * The maximum time to wait for a lock. A waiting transaction keeps its other locks, and delays
@@ -82,7 +82,7 @@ public final class LargeAttempt {
    */
   private final Map<Integer, Long> headers = new TreeMap<>();
 
-  private @Nullable AttemptFailure lost;
+  private @Nullable AttemptFailure lockFailure;
   private long progressNanos;
   private boolean isEnding;
   private boolean mayHaveCommitted;
@@ -98,7 +98,7 @@ public final class LargeAttempt {
       KvService router,
       EngineEnvironment environment,
       int stepRecords,
-      int anchorSlot,
+      int primarySlot,
       long startMillis,
       int leaseMillis) {
     this.router = router;
@@ -110,18 +110,18 @@ public final class LargeAttempt {
         Attempt.newBuilder()
             .setBallot(TxnLimits.LARGE_BALLOT)
             .setRandom(environment.router().random().nextLong())
-            .setAnchorSlot(anchorSlot)
+            .setAnchorSlot(primarySlot)
             .build();
     this.progressNanos = environment.nanoTime();
   }
 
-  public int anchorSlot() {
+  public int primarySlot() {
     return id.getAnchorSlot();
   }
 
   public CompletableFuture<?> begin() {
-    headers.put(anchorSlot(), 0L);
-    return lease(LargeStep.Kind.KIND_BEGIN).thenRun(this::renewLater);
+    headers.put(primarySlot(), 0L);
+    return sendLeaseStep(LargeStep.Kind.KIND_BEGIN).thenRun(this::renewLater);
   }
 
   /**
@@ -129,23 +129,23 @@ public final class LargeAttempt {
    * interruption.
    */
   public CompletableFuture<?> confirm() {
-    return lease(LargeStep.Kind.KIND_RENEW);
+    return sendLeaseStep(LargeStep.Kind.KIND_RENEW);
   }
 
-  private CompletableFuture<?> lease(LargeStep.Kind kind) {
-    return new OneStep(
-            anchorSlot(), () -> request(message(kind).setLeaseMillis(leaseMillis), anchorSlot()))
+  private CompletableFuture<?> sendLeaseStep(LargeStep.Kind kind) {
+    return new SingleStep(
+            primarySlot(), () -> request(message(kind).setLeaseMillis(leaseMillis), primarySlot()))
         .send()
-        .thenAccept(this::noteHeaders);
+        .thenAccept(this::recordHeaders);
   }
 
   private void renewLater() {
     environment.after(
-        RENEWAL_NANOS,
+        RENEWAL_INTERVAL_NANOS,
         environment.loop(),
         () -> {
           if (environment.nanoTime() - progressNanos > MAX_IDLE_NANOS) {
-            lost =
+            lockFailure =
                 new AttemptFailure(
                     AttemptFailure.Kind.REFUSED,
                     "its transaction made no progress for five minutes");
@@ -155,8 +155,8 @@ public final class LargeAttempt {
                     .whenComplete((_, failure) -> {
                       if (failure == null) {
                         renewLater();
-                      } else if (lost == null) {
-                        lost = AttemptFailure.locksLost();
+                      } else if (lockFailure == null) {
+                        lockFailure = AttemptFailure.locksLost();
                       }
                     });
           }
@@ -167,10 +167,11 @@ public final class LargeAttempt {
    * Records the header numbers in a result. A changed number means that the old header and its
    * intents are gone, which fails the attempt.
    */
-  private void noteHeaders(CommandResult result) {
+  private void recordHeaders(CommandResult result) {
     for (SlotLock header : result.getLocksList()) {
       long first =
-          headers.merge(header.getSlot(), header.getNumber(), (old, now) -> old == 0 ? now : old);
+          headers.merge(
+              header.getSlot(), header.getNumber(), (old, reported) -> old == 0 ? reported : old);
       if (first != header.getNumber()) {
         throw AttemptFailure.locksLost();
       }
@@ -192,14 +193,14 @@ public final class LargeAttempt {
   }
 
   private void requireLocks() {
-    if (lost != null) {
-      throw lost;
+    if (lockFailure != null) {
+      throw lockFailure;
     }
   }
 
   /** A sequence of requests in which each successful one counts as progress of the attempt. */
-  private abstract class Steps<T> extends StepDelivery<T> {
-    Steps() {
+  private abstract class ProgressSteps<T> extends StepDelivery<T> {
+    ProgressSteps() {
       super(router, environment, stepRecords);
     }
 
@@ -212,12 +213,12 @@ public final class LargeAttempt {
     }
   }
 
-  private final class OneStep extends StepDelivery<Integer> {
+  private final class SingleStep extends StepDelivery<Integer> {
     private final int slot;
     private final Supplier<StepRequest> step;
     private CommandResult result = CommandResult.getDefaultInstance();
 
-    OneStep(int slot, Supplier<StepRequest> step) {
+    SingleStep(int slot, Supplier<StepRequest> step) {
       super(router, environment, 1);
       this.slot = slot;
       this.step = step;
@@ -246,7 +247,7 @@ public final class LargeAttempt {
 
   public CompletableFuture<?> lock(List<ByteString> keys) {
     progressNanos = environment.nanoTime();
-    return new Steps<ByteString>() {
+    return new ProgressSteps<ByteString>() {
       @Override
       int slotOf(ByteString key) {
         return Slots.of(key);
@@ -258,9 +259,9 @@ public final class LargeAttempt {
       }
 
       @Override
-      StepRequest step(List<ByteString> some, int slot) {
+      StepRequest step(List<ByteString> chunk, int slot) {
         LargeStep.Builder lock = message(LargeStep.Kind.KIND_LOCK);
-        for (ByteString key : some) {
+        for (ByteString key : chunk) {
           headers.putIfAbsent(Slots.of(key), 0L);
           lock.addOps(Command.newBuilder().setCheck(Check.newBuilder().setKey(key)));
         }
@@ -268,8 +269,8 @@ public final class LargeAttempt {
       }
 
       @Override
-      int accept(List<ByteString> some, CommandResult result) {
-        noteHeaders(result);
+      int accept(List<ByteString> chunk, CommandResult result) {
+        recordHeaders(result);
         if (result.getMustAbort()) {
           throw new AttemptFailure(
               AttemptFailure.Kind.YIELDED, "an older large command holds its keys");
@@ -278,8 +279,8 @@ public final class LargeAttempt {
           throw new AttemptFailure(
               AttemptFailure.Kind.REFUSED, "one of its keys has stayed locked");
         }
-        result.getWaitingOpsList().forEach(index -> postpone(some.get(index)));
-        return super.accept(some, result);
+        result.getWaitingOpsList().forEach(index -> postpone(chunk.get(index)));
+        return super.accept(chunk, result);
       }
     }.send(keys);
   }
@@ -290,25 +291,25 @@ public final class LargeAttempt {
    */
   public CompletableFuture<List<CommandResult>> read(List<Command> reads) {
     CommandResult[] results = new CommandResult[reads.size()];
-    return new Steps<Integer>() {
+    return new ProgressSteps<Integer>() {
       @Override
       int slotOf(Integer index) {
         return Slots.of(reads.get(index).getRead().getKey());
       }
 
       @Override
-      StepRequest step(List<Integer> some, int slot) {
+      StepRequest step(List<Integer> chunk, int slot) {
         Part.Builder part = Part.newBuilder().setMaxValueBytes(TxnLimits.LARGE_STEP_BYTES);
-        some.forEach(index -> part.addOps(reads.get(index)));
+        chunk.forEach(index -> part.addOps(reads.get(index)));
         return request(Snapshot.newBuilder().setPart(part), slot);
       }
 
       @Override
-      int accept(List<Integer> some, CommandResult result) {
-        for (int i = 0; i < some.size(); i++) {
-          results[some.get(i)] = result.getResults(i);
+      int accept(List<Integer> chunk, CommandResult result) {
+        for (int i = 0; i < chunk.size(); i++) {
+          results[chunk.get(i)] = result.getResults(i);
         }
-        return super.accept(some, result);
+        return super.accept(chunk, result);
       }
     }.send(IntStream.range(0, reads.size()).boxed().toList()).thenApply(_ -> List.of(results));
   }
@@ -320,7 +321,7 @@ public final class LargeAttempt {
   public CompletableFuture<List<StoredPart>> scanPages(ByteString key, long from) {
     ScanParts.Builder scan = ScanParts.newBuilder().setKey(key).setFrom(from).setLimit(stepRecords);
     int slot = Slots.of(key);
-    return new OneStep(slot, () -> request(Snapshot.newBuilder().setScan(scan), slot))
+    return new SingleStep(slot, () -> request(Snapshot.newBuilder().setScan(scan), slot))
         .send()
         .thenApply(CommandResult::getPartsList);
   }
@@ -330,7 +331,7 @@ public final class LargeAttempt {
    * because a delayed duplicate of the first request would overwrite the second version.
    */
   public CompletableFuture<?> stage(List<StagedPage> pages) {
-    return new Steps<StagedPage>() {
+    return new ProgressSteps<StagedPage>() {
       @Override
       int slotOf(StagedPage page) {
         return Slots.of(page.template.getPut().getKey());
@@ -342,9 +343,9 @@ public final class LargeAttempt {
       }
 
       @Override
-      StepRequest step(List<StagedPage> some, int slot) {
+      StepRequest step(List<StagedPage> chunk, int slot) {
         Map<ByteString, Command.Builder> puts = new LinkedHashMap<>();
-        for (StagedPage page : some) {
+        for (StagedPage page : chunk) {
           PartEdit.Builder edit = PartEdit.newBuilder().setNumber(page.number);
           puts.computeIfAbsent(page.template.getPut().getKey(), _ -> page.template.toBuilder())
               .getPutBuilder()
@@ -359,7 +360,7 @@ public final class LargeAttempt {
   }
 
   public CompletableFuture<?> prepare(List<Write> writes) {
-    return new Steps<Write>() {
+    return new ProgressSteps<Write>() {
       @Override
       int slotOf(Write write) {
         return Slots.of(write.key);
@@ -371,9 +372,9 @@ public final class LargeAttempt {
       }
 
       @Override
-      StepRequest step(List<Write> some, int slot) {
+      StepRequest step(List<Write> chunk, int slot) {
         LargeStep.Builder prepare = message(LargeStep.Kind.KIND_PREPARE);
-        some.forEach(write -> prepare.addOps(write.op.get()));
+        chunk.forEach(write -> prepare.addOps(write.op.get()));
         return request(prepare, slot);
       }
     }.send(writes);
@@ -400,7 +401,8 @@ public final class LargeAttempt {
             .setSeq(1)
             .setClientIdHigh(environment.router().random().nextLong() | 1)
             .setClientIdLow(id.getRandom());
-    OneStep step = new OneStep(anchorSlot(), () -> StepRequest.of(command, anchorSlot(), true));
+    SingleStep step =
+        new SingleStep(primarySlot(), () -> StepRequest.of(command, primarySlot(), true));
     return step.send()
         .whenComplete((_, failure) -> {
           hasCommitted = failure == null;
@@ -430,7 +432,7 @@ public final class LargeAttempt {
    */
   public CompletableFuture<?> release() {
     isEnding = true;
-    lost = AttemptFailure.locksLost();
+    lockFailure = AttemptFailure.locksLost();
     if (mayHaveCommitted && !hasCommitted) {
       return CompletableFuture.completedFuture(false);
     }
@@ -440,7 +442,8 @@ public final class LargeAttempt {
             Command.Builder forget =
                 Command.newBuilder().setForget(Forget.newBuilder().addAttempts(id));
             var _ =
-                new OneStep(anchorSlot(), () -> StepRequest.of(forget, anchorSlot(), false)).send();
+                new SingleStep(primarySlot(), () -> StepRequest.of(forget, primarySlot(), false))
+                    .send();
           }
           return true;
         })
@@ -448,22 +451,22 @@ public final class LargeAttempt {
   }
 
   private CompletableFuture<?> resolve() {
-    return new Steps<SlotLock>() {
+    return new ProgressSteps<SlotLock>() {
       @Override
       int slotOf(SlotLock lock) {
         return lock.getSlot();
       }
 
       @Override
-      StepRequest step(List<SlotLock> some, int slot) {
+      StepRequest step(List<SlotLock> chunk, int slot) {
         Resolve.Builder resolve =
-            Resolve.newBuilder().setAttempt(id).addAllLocks(some).setMaxRecords(stepRecords);
+            Resolve.newBuilder().setAttempt(id).addAllLocks(chunk).setMaxRecords(stepRecords);
         return StepRequest.of(Command.newBuilder().setResolve(resolve), slot, false);
       }
 
       @Override
-      int accept(List<SlotLock> some, CommandResult result) {
-        return result.getStatus() == Status.STATUS_OK ? some.size() : (int) result.getNumber();
+      int accept(List<SlotLock> chunk, CommandResult result) {
+        return result.getStatus() == Status.STATUS_OK ? chunk.size() : (int) result.getNumber();
       }
     }.send(locks(hasCommitted));
   }

@@ -33,7 +33,7 @@ public final class LargeJobMemory implements JobLimits {
     this.jobBytes = jobBytes;
   }
 
-  public static LimitExceeded beyond(long maxBytes) {
+  public static LimitExceeded limitExceeded(long maxBytes) {
     return new LimitExceeded(
         RedisLimit.MEMORY,
         "ERR the command, MULTI or script needs more than its limit of "
@@ -81,7 +81,7 @@ public final class LargeJobMemory implements JobLimits {
   @Override
   public void requireWritable(long bytes) {
     if (bytes > freeBytes()) {
-      throw beyond(maxBytes);
+      throw limitExceeded(maxBytes);
     }
   }
 
@@ -103,6 +103,6 @@ public final class LargeJobMemory implements JobLimits {
 
   @Override
   public LimitExceeded exceeded(String ordinaryError) {
-    return beyond(maxBytes);
+    return limitExceeded(maxBytes);
   }
 }

@@ -24,9 +24,9 @@ public final class ReplyPredictor {
    * The size above which a reply is not remembered, because this memory does not count against any
    * limit.
    */
-  private static final int MAX_BYTES = 64 << 10;
+  private static final int MAX_REPLY_BYTES = 64 << 10;
 
-  private static final int FIRST_PREDICTIONS = 1_000;
+  private static final int BASE_PREDICTIONS = 1_000;
 
   /**
    * The signature by which replies are remembered.
@@ -49,7 +49,7 @@ public final class ReplyPredictor {
    * a real reply, and the limit grows with the number of keys already read.
    */
   public ReplyPredictor(int keysRead) {
-    predictionsLeft = FIRST_PREDICTIONS + 2 * keysRead;
+    predictionsLeft = BASE_PREDICTIONS + 2 * keysRead;
   }
 
   private static Call callOf(String command, List<ByteString> arguments) {
@@ -62,7 +62,7 @@ public final class ReplyPredictor {
    * @param bytes the number of bytes that the command read and wrote
    */
   public void learn(String command, List<ByteString> arguments, Reply reply, long bytes) {
-    if (bytes <= MAX_BYTES) {
+    if (bytes <= MAX_REPLY_BYTES) {
       lastReplies.putLast(callOf(command, arguments), reply);
       byCommand.put(command, reply);
       if (lastReplies.size() > MAX_CALLS) {
@@ -78,9 +78,9 @@ public final class ReplyPredictor {
    *     the fallback
    */
   public Reply predict(String command, List<ByteString> arguments, Reply asIfAbsent) {
-    Reply ofAnyField = byCommand.getOrDefault(command, asIfAbsent);
+    Reply lastCommandReply = byCommand.getOrDefault(command, asIfAbsent);
     return predictionsLeft-- > 0
-        ? lastReplies.getOrDefault(callOf(command, arguments), ofAnyField)
+        ? lastReplies.getOrDefault(callOf(command, arguments), lastCommandReply)
         : asIfAbsent;
   }
 }

@@ -38,20 +38,20 @@ abstract class StepDelivery<T> {
 
   private final KvService router;
   private final EngineEnvironment environment;
-  private final int stepRecords;
+  private final int maxRecordsPerStep;
   private final CompletableFuture<Boolean> done = new CompletableFuture<>();
   private List<T> postponed = new ArrayList<>();
   private int busyGroups;
   private long pauseNanos = MIN_PAUSE_NANOS;
-  private long answeredNanos;
+  private long lastSuccessNanos;
 
   /** Whether some step with an unknown outcome may have taken effect, or still may. */
   boolean inDoubt;
 
-  StepDelivery(KvService router, EngineEnvironment environment, int stepRecords) {
+  StepDelivery(KvService router, EngineEnvironment environment, int maxRecordsPerStep) {
     this.router = router;
     this.environment = environment;
-    this.stepRecords = stepRecords;
+    this.maxRecordsPerStep = maxRecordsPerStep;
   }
 
   abstract int slotOf(T item);
@@ -78,12 +78,12 @@ abstract class StepDelivery<T> {
   }
 
   final CompletableFuture<Boolean> send(List<T> items) {
-    answeredNanos = environment.nanoTime();
-    guarded(() -> divide(items));
+    lastSuccessNanos = environment.nanoTime();
+    runGuarded(() -> partitionAndSend(items));
     return done;
   }
 
-  private void guarded(Runnable work) {
+  private void runGuarded(Runnable work) {
     try {
       if (!done.isDone()) {
         work.run();
@@ -97,13 +97,13 @@ abstract class StepDelivery<T> {
    * Partitions the items by group and starts sending. The items are sorted by slot, so that each
    * step updates few of the per-slot lock records.
    */
-  private void divide(List<T> items) {
+  private void partitionAndSend(List<T> items) {
     Map<Integer, List<T>> bySlot = new TreeMap<>();
     items.forEach(item -> bySlot.computeIfAbsent(slotOf(item), _ -> new ArrayList<>()).add(item));
     SlotTable slots = router.slots();
     Map<Integer, List<T>> byGroup = new TreeMap<>();
-    bySlot.forEach((slot, own) ->
-        byGroup.computeIfAbsent(slots.groupOf(slot), _ -> new ArrayList<>()).addAll(own));
+    bySlot.forEach((slot, slotItems) ->
+        byGroup.computeIfAbsent(slots.groupOf(slot), _ -> new ArrayList<>()).addAll(slotItems));
     busyGroups = byGroup.size() + 1;
     byGroup.values().forEach(queue -> sendStep(queue, 0));
     endGroup();
@@ -116,7 +116,7 @@ abstract class StepDelivery<T> {
     }
     int to = from + 1;
     for (long bytes = bytesOf(queue.get(from));
-        to < queue.size() && to - from < stepRecords;
+        to < queue.size() && to - from < maxRecordsPerStep;
         to++) {
       bytes += bytesOf(queue.get(to));
       if (bytes > TxnLimits.LARGE_STEP_BYTES) {
@@ -130,11 +130,11 @@ abstract class StepDelivery<T> {
             && (items.size() >= TxnLimits.HEAVY_STEP_RECORDS
                 || step.bytes() > TxnLimits.LARGE_STEP_BYTES / 4);
     long sentNanos = environment.nanoTime();
-    Handover.then(
-        router.executeStep(step, ClusterTimeouts.call(router)),
+    Handover.thenAccept(
+        router.executeStep(step, ClusterTimeouts.callOptions(router)),
         environment.loop(),
         answer -> {
-          Runnable next = () -> guarded(() -> onAnswer(queue, from, items, answer));
+          Runnable next = () -> runGuarded(() -> onResponse(queue, from, items, answer));
           if (isHeavy) {
             environment.after(
                 pauseAfter(environment.nanoTime() - sentNanos), environment.loop(), next);
@@ -152,15 +152,15 @@ abstract class StepDelivery<T> {
     return Math.clamp(stepNanos / 2 - router.distanceNanos(), 0, MAX_PAUSE_NANOS);
   }
 
-  private void onAnswer(List<T> queue, int from, List<T> items, GroupAnswer answer) {
+  private void onResponse(List<T> queue, int from, List<T> items, GroupAnswer answer) {
     inDoubt |= answer instanceof StepAnswer step ? step.inDoubt() : answer.outcome().isUnknown();
-    Failed obstacle = obstacleIn(answer);
-    if (obstacle == null) {
-      answeredNanos = environment.nanoTime();
+    Failed failure = transientFailureOf(answer);
+    if (failure == null) {
+      lastSuccessNanos = environment.nanoTime();
       sendStep(queue, from + accept(items, ((StepAnswer) answer).result()));
-    } else if (environment.nanoTime() - answeredNanos
-        > TIMEOUT_NANOS + ClusterTimeouts.forDistance(router)) {
-      throw new AttemptFailure(obstacle);
+    } else if (environment.nanoTime() - lastSuccessNanos
+        > TIMEOUT_NANOS + ClusterTimeouts.latencyAllowanceNanos(router)) {
+      throw new AttemptFailure(failure);
     } else {
       postponed.addAll(queue.subList(from, queue.size()));
       endGroup();
@@ -171,9 +171,9 @@ abstract class StepDelivery<T> {
    * Returns null if the step succeeded, or the failure if a retry may succeed. Throws if the
    * failure is permanent.
    */
-  private static @Nullable Failed obstacleIn(GroupAnswer answer) {
+  private static @Nullable Failed transientFailureOf(GroupAnswer answer) {
     if (answer instanceof StepAnswer step) {
-      RetryReason reason = step.obstacle();
+      RetryReason reason = step.retryReason();
       if (reason != null) {
         return Failed.notApplied(step.group(), step.term(), reason.code(), reason.message());
       }
@@ -202,7 +202,8 @@ abstract class StepDelivery<T> {
     if (rest.isEmpty()) {
       done.complete(true);
     } else {
-      environment.after(pauseNanos, environment.loop(), () -> guarded(() -> divide(rest)));
+      environment.after(
+          pauseNanos, environment.loop(), () -> runGuarded(() -> partitionAndSend(rest)));
       pauseNanos = Math.min(2 * pauseNanos, MAX_PAUSE_NANOS);
     }
   }

@@ -139,7 +139,7 @@ public final class ListCommands {
     if (!list.exists()) {
       return Reply.NULL;
     }
-    long index = position(list, arguments.get(2));
+    long index = resolveIndex(list, arguments.get(2));
     return index < 0 ? Reply.NULL : Reply.bulk(list.get(index));
   }
 
@@ -148,7 +148,7 @@ public final class ListCommands {
     if (!list.exists()) {
       throw Errors.noSuchKey();
     }
-    long index = position(list, arguments.get(2));
+    long index = resolveIndex(list, arguments.get(2));
     if (index < 0) {
       throw new CommandError("ERR index out of range");
     }
@@ -161,7 +161,7 @@ public final class ListCommands {
    * Resolves an index argument, which may count from the end. Returns a negative number if the
    * index is out of range.
    */
-  private static long position(TreeList list, ByteString argument) {
+  private static long resolveIndex(TreeList list, ByteString argument) {
     long index = Arguments.integer(argument);
     if (index < 0) {
       return list.size() + index;

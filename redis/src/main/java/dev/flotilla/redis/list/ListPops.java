@@ -142,52 +142,52 @@ final class ListPops {
       throw Errors.arity(fromEnd ? "rpop" : "lpop");
     }
     if (arguments.size() == 2) {
-      return takeOne(TreeList.open(context, arguments.get(1)), fromEnd);
+      return popOne(TreeList.open(context, arguments.get(1)), fromEnd);
     }
     long count = Arguments.count(arguments.get(2));
     TreeList list = TreeList.open(context, arguments.get(1));
-    return list.exists() ? take(list, count, fromEnd) : Reply.NULL_ARRAY;
+    return list.exists() ? popMany(list, count, fromEnd) : Reply.NULL_ARRAY;
   }
 
   private static Reply blockingPop(
       CommandContext context, List<ByteString> arguments, boolean fromEnd) {
-    long timeout = Pops.timeoutOfSeconds(arguments.getLast());
+    long timeout = Pops.parseTimeoutSeconds(arguments.getLast());
     List<ByteString> keys = arguments.subList(1, arguments.size() - 1);
     ByteString key = Pops.firstPresent(context, keys, KeyType.LIST);
     return key == null
         ? context.block(keys, timeout, Reply.NULL_ARRAY, arguments)
-        : Reply.array(Reply.bulk(key), takeOne(TreeList.open(context, key), fromEnd));
+        : Reply.array(Reply.bulk(key), popOne(TreeList.open(context, key), fromEnd));
   }
 
   private static Reply lmpop(CommandContext context, List<ByteString> arguments) {
-    Reply taken = takeSeveral(context, Pops.Several.parse(arguments, 1, LEFT, RIGHT));
+    Reply taken = multiPop(context, Pops.MultiPop.parse(arguments, 1, LEFT, RIGHT));
     return taken == null ? Reply.NULL_ARRAY : taken;
   }
 
   private static Reply blmpop(CommandContext context, List<ByteString> arguments) {
-    Pops.Several pop = Pops.Several.parse(arguments, 2, LEFT, RIGHT);
-    long timeout = Pops.timeoutOfSeconds(arguments.get(1));
-    Reply taken = takeSeveral(context, pop);
+    Pops.MultiPop pop = Pops.MultiPop.parse(arguments, 2, LEFT, RIGHT);
+    long timeout = Pops.parseTimeoutSeconds(arguments.get(1));
+    Reply taken = multiPop(context, pop);
     return taken == null ? context.block(pop.keys(), timeout, Reply.NULL_ARRAY, arguments) : taken;
   }
 
-  private static @Nullable Reply takeSeveral(CommandContext context, Pops.Several pop) {
+  private static @Nullable Reply multiPop(CommandContext context, Pops.MultiPop pop) {
     ByteString key = Pops.firstPresent(context, pop.keys(), KeyType.LIST);
     if (key == null) {
       return null;
     }
-    context.report(key, pop.fromEnd() ? KeyEvent.RPOP : KeyEvent.LPOP);
+    context.notifyKeyEvent(key, pop.fromEnd() ? KeyEvent.RPOP : KeyEvent.LPOP);
     return Reply.array(
-        Reply.bulk(key), take(TreeList.open(context, key), pop.count(), pop.fromEnd()));
+        Reply.bulk(key), popMany(TreeList.open(context, key), pop.count(), pop.fromEnd()));
   }
 
   private static Reply blockingMove(CommandContext context, List<ByteString> arguments, Ends ends) {
-    long timeout = Pops.timeoutOfSeconds(arguments.getLast());
+    long timeout = Pops.parseTimeoutSeconds(arguments.getLast());
     if (Pops.isPresent(context, arguments.get(1), KeyType.LIST)) {
       return move(context, arguments, ends);
     }
-    Reply nothing = context.mayBlock() ? Reply.NULL_ARRAY : Reply.NULL;
-    return context.block(arguments.subList(1, 2), timeout, nothing, arguments);
+    Reply timeoutReply = context.mayBlock() ? Reply.NULL_ARRAY : Reply.NULL;
+    return context.block(arguments.subList(1, 2), timeout, timeoutReply, arguments);
   }
 
   private static Reply move(CommandContext context, List<ByteString> arguments, Ends ends) {
@@ -205,18 +205,18 @@ final class ListPops {
     if (!rotates && element != null) {
       destination.save();
     }
-    context.report(arguments.get(2), ends.toEnd ? KeyEvent.RPUSH : KeyEvent.LPUSH);
-    context.report(arguments.get(1), ends.fromEnd ? KeyEvent.RPOP : KeyEvent.LPOP);
+    context.notifyKeyEvent(arguments.get(2), ends.toEnd ? KeyEvent.RPUSH : KeyEvent.LPUSH);
+    context.notifyKeyEvent(arguments.get(1), ends.fromEnd ? KeyEvent.RPOP : KeyEvent.LPOP);
     return Reply.bulk(element);
   }
 
-  private static Reply takeOne(TreeList list, boolean fromEnd) {
+  private static Reply popOne(TreeList list, boolean fromEnd) {
     ByteString element = poll(list, fromEnd);
     list.save();
     return Reply.bulk(element);
   }
 
-  private static Reply take(TreeList list, long count, boolean fromEnd) {
+  private static Reply popMany(TreeList list, long count, boolean fromEnd) {
     IndexRange range = new IndexRange(0, list.size()).take(count, fromEnd);
     List<ByteString> elements = list.poll(range.from(), range.to());
     list.save();

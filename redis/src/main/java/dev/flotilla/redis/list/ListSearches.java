@@ -66,7 +66,7 @@ final class ListSearches {
     if (!list.exists()) {
       return Reply.ZERO;
     }
-    List<Long> pivot = new Search(context.limits(), arguments.get(3), 0, 1).in(list, ALL, false);
+    List<Long> pivot = new Search(context.limits(), arguments.get(3), 0, 1).run(list, ALL, false);
     if (pivot.isEmpty()) {
       return Reply.integer(-1);
     }
@@ -80,9 +80,9 @@ final class ListSearches {
   private static Reply lrem(CommandContext context, List<ByteString> arguments) {
     long count = Arguments.integer(arguments.get(2));
     TreeList list = TreeList.open(context, arguments.get(1));
-    long wanted = count == 0 || count == Long.MIN_VALUE ? ALL : Math.abs(count);
+    long maxMatches = count == 0 || count == Long.MIN_VALUE ? ALL : Math.abs(count);
     List<Long> found =
-        new Search(context.limits(), arguments.get(3), 0, wanted).in(list, ALL, count < 0);
+        new Search(context.limits(), arguments.get(3), 0, maxMatches).run(list, ALL, count < 0);
     if (!list.incomplete()) {
       removeAll(list, count < 0 ? found : found.reversed());
       list.save();
@@ -107,13 +107,13 @@ final class ListSearches {
   private static Reply lpos(CommandContext context, List<ByteString> arguments) {
     long rank = 1;
     long count = -1;
-    long compared = 0;
+    long maxLength = 0;
     Options options = new Options(arguments, 3);
     while (options.hasNext()) {
       switch (options.keyword()) {
-        case "RANK" -> rank = rank(options.integer());
+        case "RANK" -> rank = checkRank(options.integer());
         case "COUNT" -> count = options.integer(0, ALL, "ERR COUNT can't be negative");
-        case "MAXLEN" -> compared = options.integer(0, ALL, "ERR MAXLEN can't be negative");
+        case "MAXLEN" -> maxLength = options.integer(0, ALL, "ERR MAXLEN can't be negative");
         default -> throw Errors.syntax();
       }
     }
@@ -122,14 +122,14 @@ final class ListSearches {
     List<Long> found =
         new Search(
                 context.limits(), arguments.get(2), skipped, count == 0 ? ALL : Math.max(1, count))
-            .in(list, compared == 0 ? ALL : compared, rank < 0);
+            .run(list, maxLength == 0 ? ALL : maxLength, rank < 0);
     if (count >= 0) {
       return Reply.array(found.stream().map(Reply::integer).toList());
     }
     return found.isEmpty() ? Reply.NULL : Reply.integer(found.getFirst());
   }
 
-  private static long rank(long rank) {
+  private static long checkRank(long rank) {
     if (rank == 0) {
       throw new CommandError(
           "ERR RANK can't be zero: use 1 to start from the first match, 2 from the second ... or"
@@ -141,23 +141,23 @@ final class ListSearches {
   private static final class Search {
     private final JobLimits limits;
     private final ByteString element;
-    private final long wanted;
+    private final long maxMatches;
     private final List<Long> found = new ArrayList<>();
     private long toSkip;
 
-    Search(JobLimits limits, ByteString element, long toSkip, long wanted) {
+    Search(JobLimits limits, ByteString element, long toSkip, long maxMatches) {
       this.limits = limits;
       this.element = element;
       this.toSkip = toSkip;
-      this.wanted = wanted;
+      this.maxMatches = maxMatches;
     }
 
     /**
-     * Searches at most {@code compared} elements, and returns the positions of the matches in
+     * Searches at most {@code maxLength} elements, and returns the positions of the matches in
      * search order.
      */
-    List<Long> in(TreeList list, long compared, boolean backwards) {
-      IndexRange range = new IndexRange(0, list.size()).take(compared, backwards);
+    List<Long> run(TreeList list, long maxLength, boolean backwards) {
+      IndexRange range = new IndexRange(0, list.size()).take(maxLength, backwards);
       list.find(element, range.from(), range.to(), backwards, this::onMatch);
       return found;
     }
@@ -167,7 +167,7 @@ final class ListSearches {
         found.add(index);
         limits.requireElements(found.size(), 0);
       }
-      return found.size() < wanted;
+      return found.size() < maxMatches;
     }
   }
 }

@@ -24,7 +24,7 @@ import java.util.stream.Stream;
  * The result is not a snapshot, because each group responds at a different instant. This class is
  * thread-safe.
  */
-final class CounterRound implements EpochRound.Question<KvAnswer> {
+final class CounterRound implements EpochRound.GroupQuery<KvAnswer> {
   /**
    * The minimum pause between two requests to a group, which leaves time for clients while the
    * group scans its keys to count them.
@@ -43,7 +43,7 @@ final class CounterRound implements EpochRound.Question<KvAnswer> {
     this.router = router;
     this.environment = environment;
     this.query = query;
-    this.options = ClusterTimeouts.call(router);
+    this.options = ClusterTimeouts.callOptions(router);
     this.startNanos = environment.ticker().nanoTime();
   }
 
@@ -53,7 +53,7 @@ final class CounterRound implements EpochRound.Question<KvAnswer> {
   }
 
   /**
-   * Starts a round. The result's responses are of type {@link KvAnswer.Counted}. A failure is
+   * Starts a round. The result's responses are of type {@link KvAnswer.KeyCounts}. A failure is
    * either a {@link KvAnswer.Failed}, or the response of a group whose counters are currently
    * unusable.
    */
@@ -66,7 +66,7 @@ final class CounterRound implements EpochRound.Question<KvAnswer> {
   /** Returns the counts of all groups, with one element for each database of each group. */
   static Stream<DatabaseCount> countsOf(EpochRound.Result<KvAnswer> result) {
     return result.answers().values().stream()
-        .flatMap(answer -> ((KvAnswer.Counted) answer).count().getDatabasesList().stream());
+        .flatMap(answer -> ((KvAnswer.KeyCounts) answer).count().getDatabasesList().stream());
   }
 
   @Override
@@ -75,7 +75,7 @@ final class CounterRound implements EpochRound.Question<KvAnswer> {
   }
 
   @Override
-  public CompletableFuture<KvAnswer> ask(int group) {
+  public CompletableFuture<KvAnswer> send(int group) {
     if (elapsedNanos() >= options.timeoutNanos()) {
       return CompletableFuture.completedFuture(timedOut(group, RetryReason.SLOT_MOVING));
     }
@@ -85,16 +85,16 @@ final class CounterRound implements EpochRound.Question<KvAnswer> {
   }
 
   @Override
-  public boolean counts(KvAnswer answer, long epoch) {
+  public boolean isValidAt(KvAnswer answer, long epoch) {
     return !isFailure(answer)
-        && answer instanceof KvAnswer.Counted counted
+        && answer instanceof KvAnswer.KeyCounts counted
         && counted.epoch() == epoch
         && !counted.frozen();
   }
 
   @Override
   public boolean isFailure(KvAnswer answer) {
-    return !(answer instanceof KvAnswer.Counted counted
+    return !(answer instanceof KvAnswer.KeyCounts counted
         && (counted.frozen() || counted.count().getState() == KeyspaceCount.State.STATE_COUNTED));
   }
 
@@ -120,7 +120,7 @@ final class CounterRound implements EpochRound.Question<KvAnswer> {
      * committed when the round began, and waiting for them too would starve the round under
      * constant writes.
      */
-    private long awaitsLocksUntilMillis;
+    private long lockCutoffMillis;
 
     GroupPoll(int group) {
       this.group = group;
@@ -129,16 +129,16 @@ final class CounterRound implements EpochRound.Question<KvAnswer> {
     void send() {
       var _ =
           router
-              .execute(new KvRequest.Count(group, query), options.after(elapsedNanos()))
-              .thenAccept(this::onAnswer)
-              .exceptionally(bug -> {
-                result.completeExceptionally(bug);
+              .execute(new KvRequest.Count(group, query), options.remainingAfter(elapsedNanos()))
+              .thenAccept(this::onResponse)
+              .exceptionally(unexpected -> {
+                result.completeExceptionally(unexpected);
                 return null;
               });
     }
 
-    private void onAnswer(KvAnswer answer) {
-      if (!(answer instanceof KvAnswer.Counted counted) || counted.frozen()) {
+    private void onResponse(KvAnswer answer) {
+      if (!(answer instanceof KvAnswer.KeyCounts counted) || counted.frozen()) {
         result.complete(answer);
         return;
       }
@@ -147,11 +147,11 @@ final class CounterRound implements EpochRound.Question<KvAnswer> {
         // A slot migration may have brought in older locks, with timestamps from another group's
         // clock.
         epoch = counted.epoch();
-        awaitsLocksUntilMillis = count.getAppliedMillis();
+        lockCutoffMillis = count.getAppliedMillis();
       }
-      if (count.hasOldestLockMillis() && count.getOldestLockMillis() <= awaitsLocksUntilMillis) {
+      if (count.hasOldestLockMillis() && count.getOldestLockMillis() <= lockCutoffMillis) {
         awaitLocks();
-      } else if (count.getState() == KeyspaceCount.State.STATE_SCANNING && hasTime()) {
+      } else if (count.getState() == KeyspaceCount.State.STATE_SCANNING && hasTimeLeft()) {
         environment.timer().after(MIN_PAUSE_NANOS, this::send);
       } else {
         result.complete(answer);
@@ -162,13 +162,13 @@ final class CounterRound implements EpochRound.Question<KvAnswer> {
      * Returns whether to keep polling. A long scan or lock must end the round before the timeout
      * does, because a timeout would hide the cause.
      */
-    private boolean hasTime() {
+    private boolean hasTimeLeft() {
       return elapsedNanos() < options.timeoutNanos() / 2;
     }
 
     private void awaitLocks() {
       long pauseNanos = Math.clamp(elapsedNanos() / 4, MIN_PAUSE_NANOS, MAX_PAUSE_NANOS);
-      if (hasTime()) {
+      if (hasTimeLeft()) {
         environment.timer().after(pauseNanos, this::send);
       } else {
         result.complete(timedOut(group, RetryReason.KEY_LOCKED));

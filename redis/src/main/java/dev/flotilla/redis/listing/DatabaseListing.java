@@ -38,11 +38,11 @@ import org.jspecify.annotations.Nullable;
  * as SCAN, KEYS, DBSIZE and FLUSHDB. These operations proceed page by page, and are not atomic.
  */
 public final class DatabaseListing {
-  private static final int PAGE_KEYS = 1000;
-  private static final ByteString ANY = ByteString.copyFromUtf8("*");
+  private static final int KEYS_PER_PAGE = 1000;
+  private static final ByteString MATCH_ALL = ByteString.copyFromUtf8("*");
 
   /** The approximate heap overhead of a listed key, in addition to its name. */
-  private static final int KEY_BYTES = 64;
+  private static final int KEY_OVERHEAD_BYTES = 64;
 
   /**
    * The maximum number of times that DBSIZE polls while groups are still counting their expired
@@ -54,7 +54,7 @@ public final class DatabaseListing {
    * The maximum time that SCAN spends skipping expired keys before it returns a cursor. Each
    * skipped key may cost a disk read.
    */
-  private static final long SKIP_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+  private static final long MAX_SKIP_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   /**
    * The parameters of a listing.
@@ -69,7 +69,7 @@ public final class DatabaseListing {
    *     for all keys
    * @param maxBytes the memory usage at which the listing fails as too large
    */
-  public record Question(
+  public record Query(
       String user,
       ByteString prefix,
       ByteString pattern,
@@ -93,7 +93,7 @@ public final class DatabaseListing {
      */
     private boolean isDatabaseSize() {
       return countOnly
-          && pattern.equals(ANY)
+          && pattern.equals(MATCH_ALL)
           && type == null
           && cursor == 0
           && limit == Long.MAX_VALUE
@@ -156,7 +156,7 @@ public final class DatabaseListing {
     }
 
     /** Returns the failure that caused the error if a retry may succeed, and otherwise null. */
-    public @Nullable Failed passingFailure() {
+    public @Nullable Failed transientFailure() {
       return failure;
     }
 
@@ -199,17 +199,17 @@ public final class DatabaseListing {
   /**
    * Runs a listing.
    *
-   * @param mayHold called on the event loop after each page with the size of the result so far;
-   *     returns false to abandon the listing
+   * @param reserveMemory called on the event loop after each page with the size of the result so
+   *     far; returns false to abandon the listing
    */
-  public CompletableFuture<Result> list(Question question, LongPredicate mayHold) {
-    Lister lister = new Lister(question, mayHold);
-    if (question.isDatabaseSize() && CounterRound.isSupported(router)) {
+  public CompletableFuture<Result> list(Query query, LongPredicate reserveMemory) {
+    Lister lister = new Lister(query, reserveMemory);
+    if (query.isDatabaseSize() && CounterRound.isSupported(router)) {
       lister.readCounters();
-    } else if (question.cursor == 0) {
+    } else if (query.cursor == 0) {
       lister.readPage(lister.result.covered);
     } else {
-      then(cursors.find(question.user, question.cursor), lister.done, lister::resume);
+      then(cursors.find(query.user, query.cursor), lister.done, lister::resume);
     }
     return lister.done;
   }
@@ -218,44 +218,44 @@ public final class DatabaseListing {
    * Continues on the event loop when a step completes. Callbacks are used because a chain of
    * futures would grow with the number of pages.
    */
-  private <T> void then(CompletableFuture<T> step, CompletableFuture<?> whole, Consumer<T> next) {
+  private <T> void then(CompletableFuture<T> step, CompletableFuture<?> overall, Consumer<T> next) {
     var unused =
         Handover.toLoop(step, loop)
             .thenAccept(next)
-            .exceptionally(bug -> {
-              whole.completeExceptionally(bug);
+            .exceptionally(unexpected -> {
+              overall.completeExceptionally(unexpected);
               return null;
             });
   }
 
-  private CallOptions options(LockWait locks) {
-    return new CallOptions(ClusterTimeouts.nanos(router), null, locks);
+  private CallOptions options(LockWait retryPolicy) {
+    return new CallOptions(ClusterTimeouts.timeoutNanos(router), null, retryPolicy);
   }
 
   private final class Lister {
-    final Question question;
-    final LongPredicate mayHold;
+    final Query query;
+    final LongPredicate reserveMemory;
     final Glob glob;
     final ByteString infix;
-    final LockWait locks = new LockWait(environment.ticker());
+    final LockWait retryPolicy = new LockWait(environment.ticker());
     final long startNanos = environment.ticker().nanoTime();
     final Result result;
     final CompletableFuture<Result> done = new CompletableFuture<>();
     int countSteps;
 
-    Lister(Question question, LongPredicate mayHold) {
-      this.question = question;
-      this.mayHold = mayHold;
-      this.glob = Glob.of(question.pattern);
+    Lister(Query query, LongPredicate reserveMemory) {
+      this.query = query;
+      this.reserveMemory = reserveMemory;
+      this.glob = Glob.of(query.pattern);
       ByteString literal = glob.literalInfix();
       this.infix = literal.substring(0, Math.min(literal.size(), RedisKeys.MAX_KEY_BYTES));
-      this.result = new Result(question.within == null ? question.range() : question.within);
+      this.result = new Result(query.within == null ? query.range() : query.within);
     }
 
     void readCounters() {
-      CountKeyspace query =
-          CountKeyspace.newBuilder().setDatabase(RedisKeys.databaseOf(question.prefix)).build();
-      then(CounterRound.run(router, environment, query), done, this::onCounters);
+      CountKeyspace countRequest =
+          CountKeyspace.newBuilder().setDatabase(RedisKeys.databaseOf(query.prefix)).build();
+      then(CounterRound.run(router, environment, countRequest), done, this::onCounters);
     }
 
     void onCounters(EpochRound.Result<KvAnswer> round) {
@@ -263,8 +263,8 @@ public final class DatabaseListing {
         result.count = CounterRound.countsOf(round).mapToLong(DatabaseCount::getKeys).sum();
         done.complete(result);
       } else if (round.failure() instanceof Failed failed) {
-        repeatOrFail(failed, this::readCounters);
-      } else if (round.failure() instanceof KvAnswer.Counted counted
+        retryOrFail(failed, this::readCounters);
+      } else if (round.failure() instanceof KvAnswer.KeyCounts counted
           && counted.count().getState() == KeyspaceCount.State.STATE_COUNTING_EXPIRED
           && ++countSteps < MAX_COUNT_STEPS) {
         readCounters();
@@ -285,25 +285,25 @@ public final class DatabaseListing {
     }
 
     void readPage(KeyInterval rest) {
-      int keys = (int) Math.min(PAGE_KEYS, question.limit - result.examined);
+      int keys = (int) Math.min(KEYS_PER_PAGE, query.limit - result.examined);
       KvRequest.Scan request =
-          question.type == null
+          query.type == null
               ? KvRequest.Scan.names(rest, keys)
               : new KvRequest.Scan(rest, keys, false);
-      long skipNanos = question.returnsCursor() ? SKIP_NANOS : Long.MAX_VALUE;
+      long skipNanos = query.returnsCursor() ? MAX_SKIP_NANOS : Long.MAX_VALUE;
       then(
-          scan.page(request.withInfix(infix), options(locks), skipNanos),
+          scan.page(request.withInfix(infix), options(retryPolicy), skipNanos),
           done,
           answer -> {
             if (answer instanceof KvAnswer.Keys page) {
-              locks.noteProgress();
-              boolean late = environment.ticker().nanoTime() - startNanos >= skipNanos;
+              retryPolicy.recordProgress();
+              boolean outOfTime = environment.ticker().nanoTime() - startNanos >= skipNanos;
               // A page counts as full if it was filtered or the time limit has passed, so that one
               // call of SCAN does bounded work.
-              result.examined += infix.isEmpty() && !late ? page.keys().size() : keys;
+              result.examined += infix.isEmpty() && !outOfTime ? page.keys().size() : keys;
               onPage(page);
             } else {
-              repeatOrFail((Failed) answer, () -> readPage(rest));
+              retryOrFail((Failed) answer, () -> readPage(rest));
             }
           });
     }
@@ -311,25 +311,25 @@ public final class DatabaseListing {
     void onPage(KvAnswer.Keys page) {
       page.keys().forEach(this::add);
       ByteString next = page.next();
-      if (result.bytes > question.maxBytes) {
+      if (result.bytes > query.maxBytes) {
         result.isTooLarge = true;
-        String limit = EngineErrors.mebibytes(question.maxBytes);
+        String limit = EngineErrors.formatMebibytes(query.maxBytes);
         fail(Reply.error("ERR a list of keys may take at most " + limit + "; use SCAN"));
-      } else if (!mayHold.test(result.bytes)) {
+      } else if (!reserveMemory.test(result.bytes)) {
         result.lacksMemory = true;
         done.complete(result);
       } else if (next == null) {
-        cursors.end(question.user, question.cursor);
+        cursors.end(query.user, query.cursor);
         done.complete(result);
-      } else if (result.examined < question.limit) {
+      } else if (result.examined < query.limit) {
         readPage(result.covered.startingAt(next));
-      } else if (question.within != null) {
+      } else if (query.within != null) {
         result.covered = new KeyInterval(result.covered.start(), next);
         done.complete(result);
       } else {
         result.covered = new KeyInterval(result.covered.start(), next);
         then(
-            cursors.store(question.user, question.cursor, next),
+            cursors.store(query.user, query.cursor, next),
             done,
             number -> {
               result.cursor = number;
@@ -339,17 +339,17 @@ public final class DatabaseListing {
     }
 
     void add(KvAnswer.Key key) {
-      if (question.accepts(glob, key.name(), KeyType.of(key.type()))) {
+      if (query.accepts(glob, key.name(), KeyType.of(key.type()))) {
         result.count++;
-        if (!question.countOnly) {
+        if (!query.countOnly) {
           result.keys.add(key.name());
-          result.bytes += key.name().size() + KEY_BYTES;
+          result.bytes += key.name().size() + KEY_OVERHEAD_BYTES;
         }
       }
     }
 
-    void repeatOrFail(Failed failed, Runnable step) {
-      if (locks.repeatsAfter(failed)) {
+    void retryOrFail(Failed failed, Runnable step) {
+      if (retryPolicy.shouldRetryAfter(failed)) {
         step.run();
       } else {
         fail(failed);
@@ -381,7 +381,7 @@ public final class DatabaseListing {
 
   private final class Flush {
     final Iterator<KeyInterval> ranges;
-    final LockWait locks = new LockWait(environment.ticker());
+    final LockWait retryPolicy = new LockWait(environment.ticker());
     final CompletableFuture<Reply> done = new CompletableFuture<>();
 
     Flush(Iterator<KeyInterval> ranges) {
@@ -391,13 +391,13 @@ public final class DatabaseListing {
     void continueAfter(RangeDelete.Progress progress) {
       Failed cause = progress.cause();
       if (cause == null) {
-        locks.noteProgress();
-      } else if (!locks.repeatsAfter(cause)) {
+        retryPolicy.recordProgress();
+      } else if (!retryPolicy.shouldRetryAfter(cause)) {
         done.complete(EngineErrors.of(Objects.requireNonNull(progress.failure())));
         return;
       }
-      if (progress.rest() != null) {
-        then(deletes.next(progress, options(locks)), done, this::continueAfter);
+      if (progress.remaining() != null) {
+        then(deletes.next(progress, options(retryPolicy)), done, this::continueAfter);
       } else if (ranges.hasNext()) {
         continueAfter(new RangeDelete.Progress(progress.deleted(), ranges.next()));
       } else {

@@ -69,7 +69,7 @@ public final class KeyspaceStatistics {
     var _ =
         CounterRound.run(router, environment, CountKeyspace.getDefaultInstance())
             .whenComplete((round, _) -> {
-              end(round);
+              onRoundFinished(round);
               timeout.cancel();
               done.complete(null);
             });
@@ -80,7 +80,7 @@ public final class KeyspaceStatistics {
    * Stores the result of a round. A failed round is ignored, because a partial sum would look like
    * data loss.
    */
-  private synchronized void end(EpochRound.@Nullable Result<KvAnswer> round) {
+  private synchronized void onRoundFinished(EpochRound.@Nullable Result<KvAnswer> round) {
     refreshing = null;
     if (round == null || round.failure() != null) {
       return;
@@ -90,7 +90,7 @@ public final class KeyspaceStatistics {
         .forEach(count -> sums.merge(count.getDatabase(), count, KeyspaceStatistics::sum));
     databases = List.copyOf(sums.values());
     for (KvAnswer answer : round.answers().values()) {
-      long expired = ((KvAnswer.Counted) answer).count().getExpiredKeys();
+      long expired = ((KvAnswer.KeyCounts) answer).count().getExpiredKeys();
       expiredByGroup.merge(answer.group(), expired, Math::max);
     }
   }

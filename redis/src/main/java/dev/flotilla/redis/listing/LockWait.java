@@ -1,8 +1,8 @@
 package dev.flotilla.redis.listing;
 
-import dev.flotilla.client.routing.Persistence;
+import dev.flotilla.client.routing.LatencyPhase;
+import dev.flotilla.client.routing.RetryPolicy;
 import dev.flotilla.client.routing.RouterEnvironment;
-import dev.flotilla.client.routing.TimePart;
 import dev.flotilla.client.routing.request.KvAnswer;
 import java.util.concurrent.TimeUnit;
 
@@ -11,9 +11,9 @@ import java.util.concurrent.TimeUnit;
  * hold its locks for longer than the timeout of one request, so a request that is blocked by a lock
  * is ended and sent again. This class is thread-safe.
  */
-final class LockWait implements Persistence {
+final class LockWait implements RetryPolicy {
   /** The maximum time that a command may be blocked without any progress. */
-  private static final long MAX_NANOS = TimeUnit.SECONDS.toNanos(45);
+  private static final long MAX_BLOCKED_NANOS = TimeUnit.SECONDS.toNanos(45);
 
   /**
    * The lock wait after which a request is ended between two attempts, well before its timeout. At
@@ -23,40 +23,40 @@ final class LockWait implements Persistence {
 
   private final RouterEnvironment.Ticker ticker;
   private volatile long progressNanos;
-  private volatile boolean endsRequests;
+  private volatile boolean abortRequests;
 
   LockWait(RouterEnvironment.Ticker ticker) {
     this.ticker = ticker;
     this.progressNanos = ticker.nanoTime();
   }
 
-  void noteProgress() {
-    endsRequests = false;
+  void recordProgress() {
+    abortRequests = false;
     progressNanos = ticker.nanoTime();
   }
 
   /** Returns whether a failed request should be sent again. */
-  boolean repeatsAfter(KvAnswer.Failed failure) {
-    boolean wasBlocked = endsRequests;
-    endsRequests = false;
+  boolean shouldRetryAfter(KvAnswer.Failed failure) {
+    boolean wasBlocked = abortRequests;
+    abortRequests = false;
     return !failure.outcome().isUnknown()
-        && (wasBlocked || (failure.code() == KvAnswer.FailureCode.KEY_LOCKED && hasTime()));
+        && (wasBlocked || (failure.code() == KvAnswer.FailureCode.KEY_LOCKED && hasTimeLeft()));
   }
 
-  private boolean hasTime() {
-    return ticker.nanoTime() - progressNanos < MAX_NANOS;
+  private boolean hasTimeLeft() {
+    return ticker.nanoTime() - progressNanos < MAX_BLOCKED_NANOS;
   }
 
   @Override
-  public void waited(TimePart part, int group, long fromNanos, long toNanos) {
+  public void onWait(LatencyPhase phase, int group, long fromNanos, long toNanos) {
     // The last request runs until its timeout, so that its error reports the lock.
-    if (part == TimePart.LOCK && toNanos - fromNanos >= MAX_REQUEST_NANOS && hasTime()) {
-      endsRequests = true;
+    if (phase == LatencyPhase.LOCK && toNanos - fromNanos >= MAX_REQUEST_NANOS && hasTimeLeft()) {
+      abortRequests = true;
     }
   }
 
   @Override
-  public boolean mayRepeat(boolean inDoubt) {
-    return inDoubt || !endsRequests;
+  public boolean mayRetry(boolean inDoubt) {
+    return inDoubt || !abortRequests;
   }
 }

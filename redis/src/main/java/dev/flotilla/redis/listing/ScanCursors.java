@@ -32,7 +32,7 @@ final class ScanCursors {
    * The width of a cursor, which is limited to the integers that JavaScript numbers represent
    * exactly.
    */
-  private static final int BITS = 53;
+  private static final int CURSOR_BITS = 53;
 
   private static final int POSITION_BITS = 33;
   private static final Duration LIFETIME = Duration.ofHours(1);
@@ -56,17 +56,21 @@ final class ScanCursors {
    */
   CompletableFuture<Long> store(String user, long previous, ByteString nextKey) {
     RandomGenerator random = environment.random();
-    long scan = previous == 0 ? random.nextLong(1L << (BITS - POSITION_BITS)) : scanOf(previous);
-    long number = scan << POSITION_BITS | random.nextLong(1, 1L << POSITION_BITS);
+    long scanId =
+        previous == 0 ? random.nextLong(1L << (CURSOR_BITS - POSITION_BITS)) : scanIdOf(previous);
+    long number = scanId << POSITION_BITS | random.nextLong(1, 1L << POSITION_BITS);
     Put.Builder put =
-        Put.newBuilder().setKey(name(number)).setValue(nextKey).setTtlMillis(LIFETIME.toMillis());
+        Put.newBuilder()
+            .setKey(storageKey(number))
+            .setValue(nextKey)
+            .setTtlMillis(LIFETIME.toMillis());
     return write(Command.newBuilder().setPut(put))
         .thenCompose(answer -> {
-          Cursor excess = add(user, number, answer instanceof KvAnswer.Written ? null : nextKey);
-          if (excess == null || hasExpired(excess.issuedNanos())) {
+          Cursor evicted = add(user, number, answer instanceof KvAnswer.Written ? null : nextKey);
+          if (evicted == null || hasExpired(evicted.issuedNanos())) {
             return CompletableFuture.completedFuture(number);
           }
-          Delete.Builder delete = Delete.newBuilder().setKey(name(excess.number()));
+          Delete.Builder delete = Delete.newBuilder().setKey(storageKey(evicted.number()));
           return write(Command.newBuilder().setDelete(delete)).thenApply(_ -> number);
         });
   }
@@ -76,42 +80,45 @@ final class ScanCursors {
    * to resume at.
    */
   CompletableFuture<KvAnswer> find(String user, long number) {
-    ByteString kept = unstored(user, number);
-    if (kept != null) {
+    ByteString localPosition = findLocalPosition(user, number);
+    if (localPosition != null) {
       return CompletableFuture.completedFuture(
-          new KvAnswer.Found(0, 0, 0, kept, kept.size(), 0, 0));
+          new KvAnswer.Found(0, 0, 0, localPosition, localPosition.size(), 0, 0));
     }
     return router.execute(
         KvRequest.Read.ofValue(
-            name(number).toByteArray(), KvRequest.INLINE_BYTES, KvRequest.Consistency.LINEARIZABLE),
-        ClusterTimeouts.call(router));
+            storageKey(number).toByteArray(),
+            KvRequest.INLINE_BYTES,
+            KvRequest.Consistency.LINEARIZABLE),
+        ClusterTimeouts.callOptions(router));
   }
 
   /** Records that the call with this cursor has reached the end of its scan. */
   synchronized void end(String user, long number) {
     UserCursors cursors = users.get(user);
     if (cursors != null && number != 0) {
-      cursors.pass(scanOf(number));
+      cursors.supersede(scanIdOf(number));
     }
   }
 
-  private synchronized @Nullable Cursor add(String user, long number, @Nullable ByteString kept) {
+  private synchronized @Nullable Cursor add(
+      String user, long number, @Nullable ByteString localPosition) {
     UserCursors cursors = users.computeIfAbsent(user, _ -> new UserCursors());
     users.putLast(user, cursors);
-    Cursor excess = cursors.add(new Cursor(number, scanOf(number), nanoTime()), kept);
-    while (users.size() > 1 && hasExpired(users.sequencedValues().getFirst().lastNanos())) {
+    Cursor evicted = cursors.add(new Cursor(number, scanIdOf(number), nanoTime()), localPosition);
+    while (users.size() > 1 && hasExpired(users.sequencedValues().getFirst().lastIssuedNanos())) {
       users.pollFirstEntry();
     }
-    return excess;
+    return evicted;
   }
 
-  private synchronized @Nullable ByteString unstored(String user, long number) {
+  private synchronized @Nullable ByteString findLocalPosition(String user, long number) {
     UserCursors cursors = users.get(user);
-    return cursors == null ? null : cursors.unstored(number);
+    return cursors == null ? null : cursors.localPosition(number);
   }
 
   private CompletableFuture<KvAnswer> write(Command.Builder command) {
-    return router.execute(new KvRequest.Write(command), ClusterTimeouts.call(router));
+    return router.execute(new KvRequest.Write(command), ClusterTimeouts.callOptions(router));
   }
 
   private boolean hasExpired(long issuedNanos) {
@@ -122,11 +129,11 @@ final class ScanCursors {
     return environment.ticker().nanoTime();
   }
 
-  private static long scanOf(long number) {
+  private static long scanIdOf(long number) {
     return number >>> POSITION_BITS;
   }
 
-  private static ByteString name(long number) {
+  private static ByteString storageKey(long number) {
     return ByteString.copyFromUtf8("redis/cursors/" + number);
   }
 }

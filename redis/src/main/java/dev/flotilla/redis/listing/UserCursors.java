@@ -22,27 +22,27 @@ final class UserCursors {
    * The number of superseded cursors that are always retained, because a client may repeat its last
    * call.
    */
-  private static final int MIN_PASSED = 256;
+  private static final int MIN_SUPERSEDED = 256;
 
   /**
    * An issued cursor.
    *
-   * @param scan the ID that all cursors of one scan share
+   * @param scanId the ID that all cursors of one scan share
    */
-  record Cursor(long number, long scan, long issuedNanos) {}
+  record Cursor(long number, long scanId, long issuedNanos) {}
 
   /** The latest cursor of each unfinished scan, oldest first. */
   private final SequencedMap<Long, Cursor> latest = new LinkedHashMap<>();
 
-  private final Deque<Cursor> passed = new ArrayDeque<>();
+  private final Deque<Cursor> superseded = new ArrayDeque<>();
 
   /**
    * The resume keys of the cursors that could not be stored in the cluster, for example because a
    * disk is full.
    */
-  private final Map<Long, ByteString> unstored = new HashMap<>();
+  private final Map<Long, ByteString> localPositions = new HashMap<>();
 
-  private long lastNanos;
+  private long lastIssuedNanos;
 
   /**
    * Adds a cursor, which supersedes the previous cursor of its scan.
@@ -51,37 +51,37 @@ final class UserCursors {
    * @return the cursor that was evicted to stay within the limit, or null
    */
   @Nullable Cursor add(Cursor cursor, @Nullable ByteString position) {
-    lastNanos = cursor.issuedNanos;
-    pass(cursor.scan);
-    latest.put(cursor.scan, cursor);
+    lastIssuedNanos = cursor.issuedNanos;
+    supersede(cursor.scanId);
+    latest.put(cursor.scanId, cursor);
     if (position != null) {
-      unstored.put(cursor.number, position);
+      localPositions.put(cursor.number, position);
     }
-    if (latest.size() + passed.size() <= MAX_CURSORS) {
+    if (latest.size() + superseded.size() <= MAX_CURSORS) {
       return null;
     }
     Cursor oldest =
-        passed.size() > MIN_PASSED
-            ? passed.removeFirst()
+        superseded.size() > MIN_SUPERSEDED
+            ? superseded.removeFirst()
             : Objects.requireNonNull(latest.pollFirstEntry()).getValue();
-    unstored.remove(oldest.number);
+    localPositions.remove(oldest.number);
     return oldest;
   }
 
   /** Records that the scan has moved past its latest cursor. */
-  void pass(long scan) {
-    Cursor cursor = latest.remove(scan);
+  void supersede(long scanId) {
+    Cursor cursor = latest.remove(scanId);
     if (cursor != null) {
-      passed.add(cursor);
+      superseded.add(cursor);
     }
   }
 
-  @Nullable ByteString unstored(long number) {
-    return unstored.get(number);
+  @Nullable ByteString localPosition(long number) {
+    return localPositions.get(number);
   }
 
   /** Returns the time at which the last cursor was issued. */
-  long lastNanos() {
-    return lastNanos;
+  long lastIssuedNanos() {
+    return lastIssuedNanos;
   }
 }

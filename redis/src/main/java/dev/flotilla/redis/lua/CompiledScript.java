@@ -13,7 +13,7 @@ interface CompiledScript {
    *
    * @throws LimitExceeded if the script exceeds its limit on instructions, call depth or memory
    */
-  Reply run(List<ByteString> keys, List<ByteString> values, ScriptHost host);
+  Reply run(List<ByteString> keys, List<ByteString> args, ScriptHost host);
 
   Shebang shebang();
 

@@ -40,10 +40,10 @@ final class ContextHost implements ScriptHost {
     return reply;
   }
 
-  private static long sizeOf(List<ByteString> words) {
+  private static long sizeOf(List<ByteString> arguments) {
     long bytes = 0;
-    for (int i = 0; i < words.size(); i++) {
-      bytes += words.get(i).size();
+    for (int i = 0; i < arguments.size(); i++) {
+      bytes += arguments.get(i).size();
     }
     return bytes;
   }

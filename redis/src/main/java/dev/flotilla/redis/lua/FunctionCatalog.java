@@ -39,8 +39,8 @@ final class FunctionCatalog {
    */
   static final int MAX_BYTES = 2 << 20;
 
-  private static final String LIBRARY = "library/";
-  private static final String FUNCTION = "function/";
+  private static final String LIBRARY_PREFIX = "library/";
+  private static final String FUNCTION_PREFIX = "function/";
 
   /** A function's declaration, with the name and the source hash of its library. */
   record Entry(String sha, String library, Declaration declaration) {
@@ -52,16 +52,18 @@ final class FunctionCatalog {
     }
 
     static Entry decode(ByteString value) {
-      String[] words = ScriptText.of(value).split(" ", 5);
-      if (words.length < 4) {
+      String[] tokens = ScriptText.of(value).split(" ", 5);
+      if (tokens.length < 4) {
         throw CommandError.unreadable();
       }
-      List<String> flags = words[3].isEmpty() ? List.of() : List.of(words[3].split(",", -1));
+      List<String> flags = tokens[3].isEmpty() ? List.of() : List.of(tokens[3].split(",", -1));
       if (!FunctionRegistry.FLAGS.containsAll(flags)) {
         throw CommandError.unreadable();
       }
       return new Entry(
-          words[0], words[1], new Declaration(words[2], flags, words.length > 4 ? words[4] : null));
+          tokens[0],
+          tokens[1],
+          new Declaration(tokens[2], flags, tokens.length > 4 ? tokens[4] : null));
     }
   }
 
@@ -84,13 +86,13 @@ final class FunctionCatalog {
   /** Returns the function with this name, ignoring case, or null if there is none. */
   @Nullable Entry function(String name) {
     ByteString value = hash.get(functionField(name));
-    requireRead();
+    requireLoaded();
     return value == null ? null : Entry.decode(value);
   }
 
   @Nullable ByteString source(String library) {
     ByteString source = hash.get(libraryField(library));
-    requireRead();
+    requireLoaded();
     return source;
   }
 
@@ -100,15 +102,15 @@ final class FunctionCatalog {
    */
   NavigableMap<String, Library> libraries() {
     List<HashField> fields = hash.all();
-    requireRead();
+    requireLoaded();
     NavigableMap<String, Library> libraries = new TreeMap<>();
     List<Entry> functions = new ArrayList<>();
     for (HashField field : fields) {
       String name = ScriptText.of(field.name());
-      if (name.startsWith(LIBRARY)) {
-        String library = name.substring(LIBRARY.length());
+      if (name.startsWith(LIBRARY_PREFIX)) {
+        String library = name.substring(LIBRARY_PREFIX.length());
         libraries.put(library, new Library(library, field.value(), new ArrayList<>()));
-      } else if (name.startsWith(FUNCTION)) {
+      } else if (name.startsWith(FUNCTION_PREFIX)) {
         functions.add(Entry.decode(field.value()));
       } else {
         throw CommandError.unreadable();
@@ -148,12 +150,12 @@ final class FunctionCatalog {
 
   private boolean put(ByteString field, ByteString value) {
     boolean isNew = hash.put(field, value);
-    requireRead();
-    requireRoom(0, hash.bytes());
+    requireLoaded();
+    checkLimits(0, hash.bytes());
     return isNew;
   }
 
-  static void requireRoom(int libraries, long bytes) {
+  static void checkLimits(int libraries, long bytes) {
     if (bytes > MAX_BYTES) {
       throw new CommandError(
           "ERR all libraries together may have at most " + (MAX_BYTES >> 20) + " MiB");
@@ -167,17 +169,17 @@ final class FunctionCatalog {
     hash.save();
   }
 
-  private void requireRead() {
+  private void requireLoaded() {
     if (hash.incomplete()) {
       throw NotReadYet.INSTANCE;
     }
   }
 
   private static ByteString libraryField(String name) {
-    return ScriptText.bytes(LIBRARY + name);
+    return ScriptText.bytes(LIBRARY_PREFIX + name);
   }
 
   private static ByteString functionField(String name) {
-    return ScriptText.bytes(FUNCTION + name.toLowerCase(Locale.ROOT));
+    return ScriptText.bytes(FUNCTION_PREFIX + name.toLowerCase(Locale.ROOT));
   }
 }

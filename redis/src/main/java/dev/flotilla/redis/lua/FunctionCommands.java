@@ -45,7 +45,7 @@ public final class FunctionCommands {
    */
   private static final CommandTrait STORES_LIBRARIES = new CommandTrait.Level(Levels.V0_5);
 
-  private enum Policy {
+  private enum RestorePolicy {
     APPEND,
     REPLACE,
     FLUSH
@@ -61,7 +61,7 @@ public final class FunctionCommands {
     table
         .group(CommandGroup.SCRIPTING)
         .add(
-            "FCALL function" + ScriptCommands.KEYS_AND_VALUES,
+            "FCALL function" + ScriptCommands.KEYS_AND_ARGS,
             -3,
             KeyPositions.counted(2),
             "Runs a function atomically.",
@@ -72,7 +72,7 @@ public final class FunctionCommands {
             CALLS_FUNCTION,
             MAY_WRITE)
         .add(
-            "FCALL_RO function" + ScriptCommands.KEYS_AND_VALUES,
+            "FCALL_RO function" + ScriptCommands.KEYS_AND_ARGS,
             -3,
             KeyPositions.counted(2),
             "Runs a function that has the flag `no-writes`.",
@@ -162,21 +162,21 @@ public final class FunctionCommands {
     if (function == null) {
       throw new CommandError("ERR Function not found");
     }
-    int keys = ScriptCommands.keyCount(arguments, "ERR Bad number of keys provided");
+    int keyCount = ScriptCommands.keyCount(arguments, "ERR Bad number of keys provided");
     List<String> flags = function.declaration().flags();
     boolean writes = !flags.contains("no-writes");
     if (readOnly && writes) {
-      return ScriptCommands.DECLARES_WRITES;
+      return ScriptCommands.WRITE_FLAG_ERROR;
     }
     if (flags.contains("allow-oom")) {
       context.allowOnFullDisk();
     }
     return libraries
-        .of(catalog, function)
+        .libraryOf(catalog, function)
         .call(
             function.declaration().name(),
-            arguments.subList(3, 3 + keys),
-            arguments.subList(3 + keys, arguments.size()),
+            arguments.subList(3, 3 + keyCount),
+            arguments.subList(3 + keyCount, arguments.size()),
             new ContextHost(context, arguments, !writes));
   }
 
@@ -193,13 +193,13 @@ public final class FunctionCommands {
     LibrarySource source = LibrarySource.of(options.next());
     FunctionCatalog catalog = FunctionCatalog.open(context);
     if (!replaces && catalog.source(source.name()) != null) {
-      throw exists("'" + source.name() + "'");
+      throw alreadyExistsError("'" + source.name() + "'");
     }
     libraries.store(catalog, List.of(source), context.mustBeBrief(), context.release());
     return Reply.bulk(source.name());
   }
 
-  private static CommandError exists(String library) {
+  private static CommandError alreadyExistsError(String library) {
     return Errors.quoting("ERR Library ", ScriptText.bytes(library), " already exists");
   }
 
@@ -208,7 +208,7 @@ public final class FunctionCommands {
     List<ByteString> sources = FunctionLibraries.sources(context.internal(), RedisKeys.FUNCTIONS);
     return Reply.bulk(
         RdbPayload.write(
-            out -> sources.forEach(source -> out.u8(RdbPayload.LIBRARY).string(source))));
+            out -> sources.forEach(source -> out.u8(RdbPayload.OPCODE_FUNCTION2).string(source))));
   }
 
   private Reply restore(CommandContext context, List<ByteString> arguments) {
@@ -216,48 +216,51 @@ public final class FunctionCommands {
       throw Errors.subcommandSyntax(arguments);
     }
     Options options = new Options(arguments, 3);
-    Policy policy = options.hasNext() ? options.takeOneOf(List.of(Policy.values())) : Policy.APPEND;
+    RestorePolicy policy =
+        options.hasNext()
+            ? options.takeOneOf(List.of(RestorePolicy.values()))
+            : RestorePolicy.APPEND;
     if (policy == null) {
       throw new CommandError(
           "ERR Wrong restore policy given, value should be either FLUSH, APPEND or REPLACE.");
     }
     context.requireInternalWrite(RedisKeys.FUNCTIONS);
-    Collection<LibrarySource> sources = sourcesIn(arguments.get(2));
-    if (policy == Policy.FLUSH) {
+    Collection<LibrarySource> sources = parseDump(arguments.get(2));
+    if (policy == RestorePolicy.FLUSH) {
       context.requireMassDeletion("function|restore");
       context.internal().delete(RedisKeys.FUNCTIONS);
     }
     FunctionCatalog catalog = FunctionCatalog.open(context);
     for (LibrarySource source : sources) {
-      if (policy == Policy.APPEND && catalog.source(source.name()) != null) {
-        throw exists(source.name());
+      if (policy == RestorePolicy.APPEND && catalog.source(source.name()) != null) {
+        throw alreadyExistsError(source.name());
       }
     }
     libraries.store(catalog, sources, context.mustBeBrief(), context.release());
-    if (policy == Policy.FLUSH) {
+    if (policy == RestorePolicy.FLUSH) {
       context.auditMassDeletion("FUNCTION RESTORE with FLUSH");
     }
     return Reply.OK;
   }
 
-  private static Collection<LibrarySource> sourcesIn(ByteString payload) {
+  private static Collection<LibrarySource> parseDump(ByteString payload) {
     RdbInput in =
-        RdbPayload.check(payload)
+        RdbPayload.parse(payload)
             .orElseThrow(() -> new CommandError("ERR DUMP payload version or checksum are wrong"))
             .body();
     Map<String, LibrarySource> sources = new LinkedHashMap<>();
     int bytes = 0;
     try {
       while (!in.isAtEnd()) {
-        if (in.u8() != RdbPayload.LIBRARY) {
+        if (in.u8() != RdbPayload.OPCODE_FUNCTION2) {
           throw new CommandError("ERR given type is not a function");
         }
         ByteString text = in.string(FunctionCatalog.MAX_BYTES - bytes);
         bytes += text.size();
-        FunctionCatalog.requireRoom(sources.size() + 1, bytes);
+        FunctionCatalog.checkLimits(sources.size() + 1, bytes);
         LibrarySource source = LibrarySource.of(text);
         if (sources.put(source.name(), source) != null) {
-          throw exists("'" + source.name() + "'");
+          throw alreadyExistsError("'" + source.name() + "'");
         }
       }
     } catch (RdbException e) {

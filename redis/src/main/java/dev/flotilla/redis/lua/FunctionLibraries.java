@@ -37,7 +37,7 @@ public final class FunctionLibraries {
   }
 
   /** Returns whether a library exists with the name that the given source text declares. */
-  public static boolean hasNamesake(KeyView view, ByteString key, ByteString text) {
+  public static boolean containsLibrary(KeyView view, ByteString key, ByteString text) {
     return FunctionCatalog.open(view, key).source(LibrarySource.of(text).name()) != null;
   }
 
@@ -77,14 +77,14 @@ public final class FunctionLibraries {
         catalog.remove(old);
       }
     }
-    FunctionCatalog.requireRoom(kept.size() + sources.size(), 0);
+    FunctionCatalog.checkLimits(kept.size() + sources.size(), 0);
     if (brief && sources.size() > 1) {
       throw NeedsMoreTime.INSTANCE;
     }
     for (LibrarySource source : sources) {
       catalog.add(
           new Library(
-              source.name(), source.text(), compiled(source.text()).functions(brief, release)));
+              source.name(), source.text(), getOrCompile(source.text()).functions(brief, release)));
     }
     catalog.save();
   }
@@ -93,7 +93,7 @@ public final class FunctionLibraries {
    * Returns the compiled library that defines a function. The source is read only if the library is
    * not cached.
    */
-  LuaLibrary of(FunctionCatalog catalog, FunctionCatalog.Entry function) {
+  LuaLibrary libraryOf(FunctionCatalog catalog, FunctionCatalog.Entry function) {
     LuaLibrary library = cache.get(function.sha());
     if (library != null) {
       return library;
@@ -102,10 +102,10 @@ public final class FunctionLibraries {
     if (source == null) {
       throw CommandError.unreadable();
     }
-    return compiled(source);
+    return getOrCompile(source);
   }
 
-  private LuaLibrary compiled(ByteString source) {
+  private LuaLibrary getOrCompile(ByteString source) {
     String sha = ScriptText.sha1(source);
     LuaLibrary library = cache.get(sha);
     if (library == null || !library.source().equals(source)) {

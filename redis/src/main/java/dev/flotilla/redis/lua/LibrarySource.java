@@ -14,7 +14,7 @@ import java.util.List;
  * {@code #!lua name=shop}.
  */
 record LibrarySource(String name, ByteString text) {
-  private static final String NAME = "name=";
+  private static final String NAME_OPTION = "name=";
 
   /**
    * Parses the first line of a library.
@@ -22,34 +22,34 @@ record LibrarySource(String name, ByteString text) {
    * @throws CommandError if that line is missing or invalid
    */
   static LibrarySource of(ByteString text) {
-    String letters = ScriptText.of(text);
-    if (!letters.startsWith("#!")) {
+    String decoded = ScriptText.of(text);
+    if (!decoded.startsWith("#!")) {
       throw new CommandError("ERR Missing library metadata");
     }
-    int end = letters.indexOf('\n');
-    List<ByteString> words = end < 0 ? null : InlineCommand.split(text.substring(0, end));
-    if (words == null || words.isEmpty()) {
+    int end = decoded.indexOf('\n');
+    List<ByteString> tokens = end < 0 ? null : InlineCommand.split(text.substring(0, end));
+    if (tokens == null || tokens.isEmpty()) {
       throw new CommandError("ERR Invalid library metadata");
     }
     String name = null;
-    for (ByteString word : words.subList(1, words.size())) {
-      String option = ScriptText.of(word);
-      if (!option.regionMatches(true, 0, NAME, 0, NAME.length())) {
-        throw Errors.quoting("ERR Invalid metadata value given: ", word, "");
+    for (ByteString token : tokens.subList(1, tokens.size())) {
+      String option = ScriptText.of(token);
+      if (!option.regionMatches(true, 0, NAME_OPTION, 0, NAME_OPTION.length())) {
+        throw Errors.quoting("ERR Invalid metadata value given: ", token, "");
       }
       if (name != null) {
         throw new CommandError(
             "ERR Invalid metadata value, name argument was given multiple times");
       }
-      name = option.substring(NAME.length());
+      name = option.substring(NAME_OPTION.length());
     }
     if (name == null) {
       throw new CommandError("ERR Library name was not given");
     }
-    if (!FunctionRegistry.isName(name)) {
-      throw new CommandError("ERR " + FunctionRegistry.BAD_NAME);
+    if (!FunctionRegistry.isValidName(name)) {
+      throw new CommandError("ERR " + FunctionRegistry.INVALID_NAME_ERROR);
     }
-    ByteString engine = words.getFirst().substring(2);
+    ByteString engine = tokens.getFirst().substring(2);
     if (!Arguments.is(engine, "LUA")) {
       throw Errors.quoting("ERR Engine '", engine, "' not found");
     }

@@ -65,9 +65,9 @@ record LuaLibrary(ByteString source, LuaCode code) {
     return functions;
   }
 
-  Reply call(String name, List<ByteString> keys, List<ByteString> values, ScriptHost host) {
-    return LuaScript.withinLimits(
-        name, host, () -> ScriptRun.runFunction(code, name, keys, values, host));
+  Reply call(String name, List<ByteString> keys, List<ByteString> args, ScriptHost host) {
+    return LuaScript.runWithLimits(
+        name, host, () -> ScriptRun.runFunction(code, name, keys, args, host));
   }
 
   /** Returns the approximate heap size of the library. */

@@ -44,8 +44,8 @@ record LuaScript(String sha, Shebang shebang, LuaCode code) implements CompiledS
   }
 
   @Override
-  public Reply run(List<ByteString> keys, List<ByteString> values, ScriptHost host) {
-    return withinLimits(sha, host, () -> ScriptRun.run(code, sha, keys, values, host));
+  public Reply run(List<ByteString> keys, List<ByteString> args, ScriptHost host) {
+    return runWithLimits(sha, host, () -> ScriptRun.run(code, sha, keys, args, host));
   }
 
   /**
@@ -53,7 +53,7 @@ record LuaScript(String sha, Shebang shebang, LuaCode code) implements CompiledS
    * command engine. The engine restarts a script that ran with unloaded keys or on a thread for
    * short work. Otherwise the exceeded limit is reported.
    */
-  static Reply withinLimits(String name, ScriptHost host, Supplier<Reply> run) {
+  static Reply runWithLimits(String name, ScriptHost host, Supplier<Reply> run) {
     try {
       Reply reply = run.get();
       host.limits().setScriptBytes(0);

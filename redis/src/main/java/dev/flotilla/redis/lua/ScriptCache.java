@@ -43,12 +43,12 @@ final class ScriptCache<T> {
   }
 
   private final long maxBytes;
-  private final ToLongFunction<T> size;
+  private final ToLongFunction<T> weigher;
   private final LinkedHashMap<String, T> entries = new LinkedHashMap<>(16, 0.75f, true);
   private long bytes;
 
-  ScriptCache(long maxBytes, ToLongFunction<T> size) {
-    this.size = size;
+  ScriptCache(long maxBytes, ToLongFunction<T> weigher) {
+    this.weigher = weigher;
     this.maxBytes = maxBytes;
   }
 
@@ -58,9 +58,9 @@ final class ScriptCache<T> {
 
   synchronized void put(String sha, T entry) {
     T replaced = entries.put(sha, entry);
-    bytes += size.applyAsLong(entry) - (replaced == null ? 0 : size.applyAsLong(replaced));
+    bytes += weigher.applyAsLong(entry) - (replaced == null ? 0 : weigher.applyAsLong(replaced));
     while (bytes > maxBytes) {
-      bytes -= size.applyAsLong(requireNonNull(entries.pollFirstEntry()).getValue());
+      bytes -= weigher.applyAsLong(requireNonNull(entries.pollFirstEntry()).getValue());
     }
   }
 }

@@ -26,9 +26,9 @@ import org.jspecify.annotations.Nullable;
 public final class ScriptCommands {
   private static final long CACHE_BYTES = 32 << 20;
   private static final int SHA_LENGTH = 40;
-  static final String KEYS_AND_VALUES = " numkeys [key [key ...]] [arg [arg ...]]";
+  static final String KEYS_AND_ARGS = " numkeys [key [key ...]] [arg [arg ...]]";
   static final Reply NOT_BUSY = Reply.error("NOTBUSY No scripts in execution right now.");
-  static final Reply DECLARES_WRITES =
+  static final Reply WRITE_FLAG_ERROR =
       Reply.error("ERR Can not execute a script with write flag using *_ro command.");
   private static final Reply NO_SCRIPT =
       Reply.error("NOSCRIPT No matching script. Please use EVAL.");
@@ -45,7 +45,7 @@ public final class ScriptCommands {
     table
         .group(CommandGroup.SCRIPTING)
         .add(
-            "EVAL script" + KEYS_AND_VALUES,
+            "EVAL script" + KEYS_AND_ARGS,
             -3,
             keys,
             "Runs a Lua script atomically.",
@@ -55,7 +55,7 @@ public final class ScriptCommands {
             RUNS_SCRIPT,
             MAY_WRITE)
         .add(
-            "EVAL_RO script" + KEYS_AND_VALUES,
+            "EVAL_RO script" + KEYS_AND_ARGS,
             -3,
             keys,
             "Runs a Lua script that may not write.",
@@ -65,7 +65,7 @@ public final class ScriptCommands {
             STALE,
             RUNS_SCRIPT)
         .add(
-            "EVALSHA sha1" + KEYS_AND_VALUES,
+            "EVALSHA sha1" + KEYS_AND_ARGS,
             -3,
             keys,
             "Runs a stored script atomically.",
@@ -75,7 +75,7 @@ public final class ScriptCommands {
             RUNS_SCRIPT,
             MAY_WRITE)
         .add(
-            "EVALSHA_RO sha1" + KEYS_AND_VALUES,
+            "EVALSHA_RO sha1" + KEYS_AND_ARGS,
             -3,
             keys,
             "Runs a stored script that may not write.",
@@ -121,7 +121,7 @@ public final class ScriptCommands {
 
   private Reply eval(CommandContext context, List<ByteString> arguments, boolean readOnly) {
     int keys = keyCount(arguments, Errors.NOT_AN_INTEGER);
-    return run(store.evaluate(context, arguments.get(1)), context, arguments, keys, readOnly);
+    return run(store.prepareEval(context, arguments.get(1)), context, arguments, keys, readOnly);
   }
 
   private Reply evalSha(CommandContext context, List<ByteString> arguments, boolean readOnly) {
@@ -129,7 +129,7 @@ public final class ScriptCommands {
       return NO_SCRIPT;
     }
     int keys = keyCount(arguments, Errors.NOT_AN_INTEGER);
-    String sha = sha(arguments.get(1));
+    String sha = parseSha(arguments.get(1));
     CompiledScript script = sha == null ? null : store.find(context, sha);
     return script == null ? NO_SCRIPT : run(script, context, arguments, keys, readOnly);
   }
@@ -141,7 +141,7 @@ public final class ScriptCommands {
       int keys,
       boolean readOnly) {
     if (readOnly && script.shebang().declaresWrites()) {
-      return DECLARES_WRITES;
+      return WRITE_FLAG_ERROR;
     }
     if (script.shebang().allowsOom()) {
       context.allowOnFullDisk();
@@ -152,8 +152,8 @@ public final class ScriptCommands {
         new ContextHost(context, arguments, readOnly || script.shebang().noWrites()));
   }
 
-  static int keyCount(List<ByteString> arguments, String notANumber) {
-    long keys = Arguments.integer(arguments.get(2), notANumber);
+  static int keyCount(List<ByteString> arguments, String notANumberError) {
+    long keys = Arguments.integer(arguments.get(2), notANumberError);
     if (keys > arguments.size() - 3) {
       throw new CommandError("ERR Number of keys can't be greater than number of args");
     }
@@ -168,7 +168,7 @@ public final class ScriptCommands {
     LinkedHashMap<String, Boolean> known = new LinkedHashMap<>();
     List<Reply> found = new ArrayList<>();
     for (ByteString argument : arguments.subList(2, arguments.size())) {
-      String sha = sha(argument);
+      String sha = parseSha(argument);
       found.add(
           Reply.flag(sha != null && known.computeIfAbsent(sha, s -> store.exists(context, s))));
     }
@@ -189,7 +189,7 @@ public final class ScriptCommands {
   }
 
   /** Returns the argument as a lower-case SHA-1 hash, or null if it is not a valid hash. */
-  private static @Nullable String sha(ByteString argument) {
+  private static @Nullable String parseSha(ByteString argument) {
     if (argument.size() != SHA_LENGTH) {
       return null;
     }

@@ -15,20 +15,20 @@ import org.jspecify.annotations.Nullable;
  * redis/scripts/SHA}, so that a client may load it on one balancer and call it on another.
  *
  * <p>A record expires unless its script is used, because some programs generate a new script for
- * each call. The record is deleted earlier if it is evicted from every {@link ScriptShelf} (a
+ * each call. The record is deleted earlier if it is evicted from every {@link ScriptPool} (a
  * bounded per-user set of scripts). A balancer that still caches the script then stores it again on
  * its next use. SCRIPT FLUSH starts a new <i>generation</i>: each record begins with a generation
  * ID, and is valid only while that generation is current.
  */
 final class ScriptStore {
   /** The retention period of a script after EVAL. */
-  static final long SHORT_MILLIS = Duration.ofHours(1).toMillis();
+  static final long EVAL_RETENTION_MILLIS = Duration.ofHours(1).toMillis();
 
   /**
    * The retention period after SCRIPT LOAD or EVALSHA. Using the script renews the period once half
    * of it has passed.
    */
-  static final long LONG_MILLIS = Duration.ofDays(30).toMillis();
+  static final long LOAD_RETENTION_MILLIS = Duration.ofDays(30).toMillis();
 
   /**
    * The time for which a cached script is trusted without reading its record. A script may
@@ -42,9 +42,9 @@ final class ScriptStore {
    * The time for which cached scripts are distrusted after a local SCRIPT FLUSH, which covers the
    * delay until the flush commits.
    */
-  private static final long FLUSH_MILLIS = 5000;
+  private static final long FLUSH_DISTRUST_MILLIS = 5000;
 
-  private static final ByteString FIRST_GENERATION = generationNamed(0);
+  private static final ByteString FIRST_GENERATION = generationId(0);
 
   private final ScriptCache<ScriptCache.Entry> cache;
   private volatile long distrustUntil;
@@ -57,10 +57,10 @@ final class ScriptStore {
    * Compiles and stores the script of an EVAL. A script that is too large for a record is compiled
    * but not stored.
    */
-  CompiledScript evaluate(CommandContext context, ByteString source) {
-    ScriptCache.Entry entry = compiled(ScriptText.sha1(source), source);
+  CompiledScript prepareEval(CommandContext context, ByteString source) {
+    ScriptCache.Entry entry = getOrCompile(ScriptText.sha1(source), source);
     if (!isTrusted(context, entry)) {
-      keep(context, entry, SHORT_MILLIS);
+      ensureStored(context, entry, EVAL_RETENTION_MILLIS);
     }
     return entry.script;
   }
@@ -73,8 +73,8 @@ final class ScriptStore {
               + (context.maxValueBytes() - FIRST_GENERATION.size())
               + " bytes (limits.value-bytes)");
     }
-    ScriptCache.Entry entry = compiled(ScriptText.sha1(source), source);
-    keep(context, entry, LONG_MILLIS);
+    ScriptCache.Entry entry = getOrCompile(ScriptText.sha1(source), source);
+    ensureStored(context, entry, LOAD_RETENTION_MILLIS);
     return entry.sha;
   }
 
@@ -88,53 +88,53 @@ final class ScriptStore {
       return entry.script;
     }
     ByteString generation = generation(context);
-    ByteString source = stored(context, sha, generation);
+    ByteString source = readSource(context, sha, generation);
     if (source != null) {
-      entry = compiled(sha, source);
+      entry = getOrCompile(sha, source);
     } else if (entry == null || !(context.isDiscarded() || generation.equals(entry.generation))) {
       return null;
     }
     // If the record is not loaded yet, this run is discarded and repeated. The cached script still
     // runs, so that its keys are read together with the record.
-    keep(context, entry, LONG_MILLIS);
+    ensureStored(context, entry, LOAD_RETENTION_MILLIS);
     return entry.script;
   }
 
   boolean exists(CommandContext context, String sha) {
-    return stored(context, sha, generation(context)) != null;
+    return readSource(context, sha, generation(context)) != null;
   }
 
   void flush(CommandContext context) {
-    distrustUntil = context.now() + FLUSH_MILLIS;
+    distrustUntil = context.now() + FLUSH_DISTRUST_MILLIS;
     context
         .internal()
-        .put(GENERATION_KEY, KeyType.STRING, generationNamed(context.random().nextLong()), 0);
+        .put(GENERATION_KEY, KeyType.STRING, generationId(context.random().nextLong()), 0);
   }
 
   private boolean isTrusted(CommandContext context, ScriptCache.Entry entry) {
     long until = entry.trustedUntil.getOrDefault(context.user(), 0L);
-    return until > distrustUntil + TRUST_MILLIS && context.roughNow() < until;
+    return until > distrustUntil + TRUST_MILLIS && context.approximateNow() < until;
   }
 
-  private ScriptCache.Entry compiled(String sha, ByteString source) {
+  private ScriptCache.Entry getOrCompile(String sha, ByteString source) {
     ScriptCache.Entry entry = cache.get(sha);
     // SHA-1 has collisions, and EVAL must run the text that it was given.
     if (entry == null || !entry.source.equals(source)) {
       // Copy the source, so as not to retain a larger buffer of which it may be a slice.
-      ByteString own = ByteString.copyFrom(source.asReadOnlyByteBuffer());
-      entry = new ScriptCache.Entry(sha, own, LuaScript.compile(sha, own));
+      ByteString copy = ByteString.copyFrom(source.asReadOnlyByteBuffer());
+      entry = new ScriptCache.Entry(sha, copy, LuaScript.compile(sha, copy));
       cache.put(sha, entry);
     }
     return entry;
   }
 
   /** Writes or renews the script's record if necessary. */
-  private void keep(CommandContext context, ScriptCache.Entry entry, long millis) {
+  private void ensureStored(CommandContext context, ScriptCache.Entry entry, long retentionMillis) {
     ByteString generation = generation(context);
     ByteString key = key(entry.sha);
     Item item = context.internal().get(key);
-    ScriptShelf shelf = new ScriptShelf(context, millis, ScriptStore::key);
-    boolean isOnShelf = shelf.has(entry.sha);
+    ScriptPool pool = new ScriptPool(context, retentionMillis, ScriptStore::key);
+    boolean isInPool = pool.contains(entry.sha);
     long now = context.now();
     if (context.isDiscarded()) {
       return;
@@ -147,15 +147,17 @@ final class ScriptStore {
     if (!fits(context, entry.source)) {
       return;
     }
-    long left = item == null ? 0 : item.expiresAtMillis() - now;
+    long remainingMillis = item == null ? 0 : item.expiresAtMillis() - now;
     if (item == null || !entry.source.equals(sourceIn(item, generation))) {
-      context.internal().put(key, KeyType.STRING, generation.concat(entry.source), now + millis);
-    } else if (left < millis / 2) {
-      context.internal().expire(key, now + millis);
-    } else if (isOnShelf) {
+      context
+          .internal()
+          .put(key, KeyType.STRING, generation.concat(entry.source), now + retentionMillis);
+    } else if (remainingMillis < retentionMillis / 2) {
+      context.internal().expire(key, now + retentionMillis);
+    } else if (isInPool) {
       // A record with its full TTL remaining may be an uncommitted write of the same batch of
       // commands, which can still be lost.
-      if (left != SHORT_MILLIS && left != LONG_MILLIS) {
+      if (remainingMillis != EVAL_RETENTION_MILLIS && remainingMillis != LOAD_RETENTION_MILLIS) {
         trust(context, entry);
       }
       return;
@@ -163,7 +165,7 @@ final class ScriptStore {
       // This no-op write makes the commit check that no other pool has just deleted the record.
       context.internal().expire(key, item.expiresAtMillis());
     }
-    shelf.add(entry.sha, entry.source.size());
+    pool.add(entry.sha, entry.source.size());
   }
 
   private static void trust(CommandContext context, ScriptCache.Entry entry) {
@@ -176,7 +178,7 @@ final class ScriptStore {
    * Returns the stored source of a script, or null if there is none. The hash is verified, so that
    * a user who can write the record cannot substitute another script.
    */
-  private static @Nullable ByteString stored(
+  private static @Nullable ByteString readSource(
       CommandContext context, String sha, ByteString generation) {
     Item item = context.internal().get(key(sha));
     ByteString source = item == null ? null : sourceIn(item, generation);
@@ -197,11 +199,11 @@ final class ScriptStore {
   }
 
   private static boolean fits(CommandContext context, ByteString source) {
-    return Math.max(ScriptShelf.ENTRY_BYTES, FIRST_GENERATION.size() + source.size())
+    return Math.max(ScriptPool.ENTRY_BYTES, FIRST_GENERATION.size() + source.size())
         <= context.maxValueBytes();
   }
 
-  private static ByteString generationNamed(long number) {
+  private static ByteString generationId(long number) {
     return ByteString.copyFromUtf8("--" + HexFormat.of().toHexDigits(number) + "\n");
   }
 

@@ -26,19 +26,19 @@ record Shebang(int length, boolean noWrites, boolean allowsOom) {
     if (length < 0) {
       throw new CommandError("ERR Invalid script shebang");
     }
-    List<ByteString> words = InlineCommand.split(source.substring(0, length));
-    if (words == null || words.isEmpty()) {
+    List<ByteString> tokens = InlineCommand.split(source.substring(0, length));
+    if (tokens == null || tokens.isEmpty()) {
       throw new CommandError("ERR Invalid engine in script shebang");
     }
-    if (!ScriptText.of(words.getFirst()).equals("#!lua")) {
-      throw Errors.quoting("ERR Unexpected engine in script shebang: ", words.getFirst(), "");
+    if (!ScriptText.of(tokens.getFirst()).equals("#!lua")) {
+      throw Errors.quoting("ERR Unexpected engine in script shebang: ", tokens.getFirst(), "");
     }
     boolean noWrites = false;
     boolean allowsOom = false;
-    for (ByteString word : words.subList(1, words.size())) {
-      String option = ScriptText.of(word);
+    for (ByteString token : tokens.subList(1, tokens.size())) {
+      String option = ScriptText.of(token);
       if (!option.startsWith("flags=")) {
-        throw Errors.quoting("ERR Unknown lua shebang option: ", word, "");
+        throw Errors.quoting("ERR Unknown lua shebang option: ", token, "");
       }
       String flags = option.substring("flags=".length());
       for (String flag : flags.isEmpty() ? new String[0] : flags.split(",", -1)) {

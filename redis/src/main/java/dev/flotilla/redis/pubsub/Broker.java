@@ -55,8 +55,8 @@ public final class Broker {
     return notifications;
   }
 
-  public SubscriberCensus census() {
-    return subscriptions.census;
+  public SubscriberCounter subscriberCounter() {
+    return subscriptions.counter;
   }
 
   public Channels channels() {
@@ -69,10 +69,11 @@ public final class Broker {
    * changes on the channel, and a command that counts subscribers waits for the other balancers'
    * counts.
    */
-  public @Nullable CompletableFuture<?> awaitedBy(CommandSpec spec, List<ByteString> words) {
+  public @Nullable CompletableFuture<?> prerequisiteOf(
+      CommandSpec spec, List<ByteString> arguments) {
     return switch (spec.action()) {
-      case PUBLISH -> pending.of(words.get(1));
-      case COUNT_SUBSCRIBERS -> census().refresh();
+      case PUBLISH -> pending.pendingFor(arguments.get(1));
+      case COUNT_SUBSCRIBERS -> subscriberCounter().refresh();
       default -> null;
     };
   }
@@ -81,32 +82,32 @@ public final class Broker {
    * Finds a safe point to change subscriptions. Calls back with true when all earlier messages have
    * been delivered and all later ones are certain to be, or with false on failure or timeout.
    */
-  void catchUp(List<Topic> changing, boolean withKeyEvents, Consumer<Boolean> change) {
-    Runnable end = pending.begin(changing);
-    MessageFeed feed = changing.getFirst().isSharded() ? shardedMessages : messages;
-    Consumer<ChangeOutcome> catchUp = done -> feed.catchUp(changing, done);
-    Consumer<Boolean> then =
+  void catchUp(List<Topic> topics, boolean withKeyEvents, Consumer<Boolean> applyChange) {
+    Runnable end = pending.begin(topics);
+    MessageFeed feed = topics.getFirst().isSharded() ? shardedMessages : messages;
+    Consumer<OneShotCallback> catchUp = done -> feed.catchUp(topics, done);
+    Consumer<Boolean> callback =
         caughtUp -> {
           end.run();
-          change.accept(caughtUp);
+          applyChange.accept(caughtUp);
         };
     if (withKeyEvents) {
-      within(
-          keyEvents::begin,
+      runWithTimeout(
+          keyEvents::whenLive,
           begun -> {
             if (begun) {
-              within(catchUp, done -> then.accept(done && keyEvents.isLive()));
+              runWithTimeout(catchUp, done -> callback.accept(done && keyEvents.isLive()));
             } else {
-              then.accept(false);
+              callback.accept(false);
             }
           });
     } else {
-      within(catchUp, then);
+      runWithTimeout(catchUp, callback);
     }
   }
 
-  private void within(Consumer<ChangeOutcome> step, Consumer<Boolean> then) {
-    ChangeOutcome outcome = new ChangeOutcome(then);
+  private void runWithTimeout(Consumer<OneShotCallback> step, Consumer<Boolean> callback) {
+    OneShotCallback outcome = new OneShotCallback(callback);
     loop.after(TIMEOUT_NANOS, () -> outcome.complete(false));
     step.accept(outcome);
   }

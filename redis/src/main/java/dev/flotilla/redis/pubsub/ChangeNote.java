@@ -17,7 +17,7 @@ import java.util.List;
  */
 public record ChangeNote(long origin, List<KeyEvent> events) {
 
-  private static final List<KeyEvent> ALL = List.of(KeyEvent.values());
+  private static final List<KeyEvent> EVENTS_BY_ORDINAL = List.of(KeyEvent.values());
   private static final int MAX_EVENTS = TxnLimits.MAX_NOTE_BYTES - 1 - Long.BYTES;
 
   /** Encodes this note. If the events do not all fit, only the latest are kept. */
@@ -36,16 +36,16 @@ public record ChangeNote(long origin, List<KeyEvent> events) {
   /** Decodes a note, skipping unknown events. An unknown format yields an empty note. */
   public static ChangeNote decode(ByteString note) {
     ByteBuffer bytes = note.asReadOnlyByteBuffer();
-    int form = bytes.hasRemaining() ? bytes.get() : 0;
-    if (form != 0 && (form != 1 || bytes.remaining() < Long.BYTES)) {
+    int format = bytes.hasRemaining() ? bytes.get() : 0;
+    if (format != 0 && (format != 1 || bytes.remaining() < Long.BYTES)) {
       return new ChangeNote(0, List.of());
     }
-    long origin = form == 0 ? 0 : bytes.getLong();
+    long origin = format == 0 ? 0 : bytes.getLong();
     List<KeyEvent> events = new ArrayList<>(bytes.remaining());
     while (bytes.hasRemaining()) {
       int ordinal = Byte.toUnsignedInt(bytes.get());
-      if (ordinal < ALL.size()) {
-        events.add(ALL.get(ordinal));
+      if (ordinal < EVENTS_BY_ORDINAL.size()) {
+        events.add(EVENTS_BY_ORDINAL.get(ordinal));
       }
     }
     return new ChangeNote(origin, events);

@@ -10,14 +10,14 @@ import org.jspecify.annotations.Nullable;
  */
 public record EventFlags(String letters) {
 
-  private static final String OF_A = "g$lshzxetd";
-  private static final String ORDER = OF_A + "nKE";
+  private static final String ALIAS_A_LETTERS = "g$lshzxetd";
+  private static final String CANONICAL_ORDER = ALIAS_A_LETTERS + "nKE";
 
   /**
    * The value that CONFIG GET reports while the setting is unset. Client libraries that see this
    * value do not try to change the setting.
    */
-  public static final String WHILE_UNSET = "Egx";
+  public static final String UNSET_TEXT = "Egx";
 
   /**
    * The flags in effect while the setting is unset. The {@code del} event is sent as well, but no
@@ -30,18 +30,21 @@ public record EventFlags(String letters) {
    * not supported.
    */
   public static @Nullable EventFlags parse(String text) {
-    String wanted = text.replace("A", OF_A);
-    if (!wanted.chars().allMatch(letter -> ORDER.indexOf(letter) >= 0)) {
+    String expanded = text.replace("A", ALIAS_A_LETTERS);
+    if (!expanded.chars().allMatch(letter -> CANONICAL_ORDER.indexOf(letter) >= 0)) {
       return null;
     }
     StringBuilder letters = new StringBuilder();
-    ORDER.chars().filter(letter -> wanted.indexOf(letter) >= 0).forEach(letters::appendCodePoint);
+    CANONICAL_ORDER
+        .chars()
+        .filter(letter -> expanded.indexOf(letter) >= 0)
+        .forEach(letters::appendCodePoint);
     return new EventFlags(letters.toString());
   }
 
   /** Returns the value as CONFIG GET reports it. */
   public String text() {
-    return letters.replace(OF_A, "A");
+    return letters.replace(ALIAS_A_LETTERS, "A");
   }
 
   boolean has(char letter) {
@@ -49,8 +52,9 @@ public record EventFlags(String letters) {
   }
 
   /** Returns whether these flags enable any notification. */
-  public boolean isOn() {
-    return (has('K') || has('E')) && OF_A.concat("n").chars().anyMatch(c -> has((char) c));
+  public boolean isEnabled() {
+    return (has('K') || has('E'))
+        && ALIAS_A_LETTERS.concat("n").chars().anyMatch(c -> has((char) c));
   }
 
   /**
@@ -58,10 +62,10 @@ public record EventFlags(String letters) {
    * the writer must list them in a {@link ChangeNote}.
    */
   boolean needsNotes() {
-    return isOn() && "g$lshztn".chars().anyMatch(c -> has((char) c));
+    return isEnabled() && "g$lshztn".chars().anyMatch(c -> has((char) c));
   }
 
-  public boolean isWithin(String others) {
+  public boolean isSubsetOf(String others) {
     return letters.chars().allMatch(letter -> others.indexOf(letter) >= 0);
   }
 }

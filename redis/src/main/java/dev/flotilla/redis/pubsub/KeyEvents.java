@@ -9,7 +9,7 @@ import dev.flotilla.redis.syntax.Glob;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.KeyEvent;
 import dev.flotilla.redis.view.RedisKeys;
-import dev.flotilla.redis.waiting.StandingWatch;
+import dev.flotilla.redis.waiting.OnDemandWatch;
 import dev.flotilla.redis.waiting.Watches;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,30 +22,30 @@ import java.util.stream.Stream;
  * other change are inferred from the change itself.
  */
 @SuppressWarnings("EnumOrdinal") // the lists indexed by ordinal are built from KeyEvent.values()
-final class KeyEvents implements StandingWatch.User {
+final class KeyEvents implements OnDemandWatch.Listener {
 
-  private record Database(ByteString keyspace, List<ByteString> keyevents) {
-    static Database of(int number) {
+  private record DatabaseChannels(ByteString keyspace, List<ByteString> keyevents) {
+    static DatabaseChannels of(int number) {
       ByteString keyevent = ByteString.copyFromUtf8("__keyevent@" + number + "__:");
-      return new Database(
+      return new DatabaseChannels(
           ByteString.copyFromUtf8("__keyspace@" + number + "__:"),
-          NAMES.stream().map(keyevent::concat).toList());
+          EVENT_NAMES.stream().map(keyevent::concat).toList());
     }
   }
 
   private static final List<ByteString> PREFIXES =
       List.of(ByteString.copyFromUtf8("__keyspace@"), ByteString.copyFromUtf8("__keyevent@"));
 
-  private static final List<ByteString> NAMES =
+  private static final List<ByteString> EVENT_NAMES =
       Stream.of(KeyEvent.values()).map(event -> ByteString.copyFromUtf8(event.text())).toList();
 
-  private static final List<Database> DATABASES =
-      IntStream.range(0, CommandContext.DATABASES).mapToObj(Database::of).toList();
+  private static final List<DatabaseChannels> DATABASES =
+      IntStream.range(0, CommandContext.DATABASES).mapToObj(DatabaseChannels::of).toList();
 
   private final Subscriptions subscriptions;
   private final NotificationSetting setting;
-  private final StandingWatch watch;
-  private List<ChangeOutcome> waiting = new ArrayList<>();
+  private final OnDemandWatch watch;
+  private List<OneShotCallback> waiting = new ArrayList<>();
 
   KeyEvents(
       Watches watches,
@@ -55,14 +55,14 @@ final class KeyEvents implements StandingWatch.User {
       NotificationSetting setting) {
     this.subscriptions = subscriptions;
     this.setting = setting;
-    this.watch = new StandingWatch(watches, loop, keys, EventFilter.REMOVALS, this);
-    setting.onChange(this::followSetting);
+    this.watch = new OnDemandWatch(watches, loop, keys, EventFilter.REMOVALS, this);
+    setting.onChange(this::applySetting);
   }
 
-  private void followSetting() {
+  private void applySetting() {
     watch.setFilter(setting.flags().needsNotes() ? EventFilter.NOTES : EventFilter.REMOVALS);
     if (!waiting.isEmpty()) {
-      needWatch();
+      ensureWatching();
     }
   }
 
@@ -70,7 +70,7 @@ final class KeyEvents implements StandingWatch.User {
    * Returns whether a topic can match any keyspace notification, regardless of {@code
    * notify-keyspace-events}.
    */
-  static boolean concerns(Topic topic) {
+  static boolean canMatch(Topic topic) {
     if (topic.isSharded()) {
       return false;
     }
@@ -90,20 +90,20 @@ final class KeyEvents implements StandingWatch.User {
    * Starts the watch if necessary, and completes the callback with true, on the event loop, once
    * the watch is live.
    */
-  void begin(ChangeOutcome done) {
-    waiting.removeIf(ChangeOutcome::isDone);
+  void whenLive(OneShotCallback done) {
+    waiting.removeIf(OneShotCallback::isDone);
     waiting.add(done);
     if (setting.isKnown()) {
-      needWatch();
+      ensureWatching();
     } else {
       setting.refresh(); // the watch's event filter depends on the setting
     }
   }
 
-  private void needWatch() {
-    watch.need();
+  private void ensureWatching() {
+    watch.ensureOpen();
     if (watch.isLive()) {
-      begun();
+      onLive();
     }
   }
 
@@ -113,17 +113,17 @@ final class KeyEvents implements StandingWatch.User {
   }
 
   @Override
-  public void begun() {
-    List<ChangeOutcome> served = waiting;
+  public void onLive() {
+    List<OneShotCallback> callbacks = waiting;
     waiting = new ArrayList<>();
-    served.forEach(done -> done.complete(true));
+    callbacks.forEach(done -> done.complete(true));
   }
 
   @Override
-  public void changed(List<Event> changes) {
+  public void onEvents(List<Event> changes) {
     EventFlags flags = setting.flags();
     // Even if the setting does not enable del events, one is sent for each deleted key.
-    boolean asksForDel = flags.has('E') && flags.has(KeyEvent.DEL.flag());
+    boolean delEnabled = flags.has('E') && flags.has(KeyEvent.DEL.flag());
     for (Event change : changes) {
       ByteString key = change.getKv().getKey();
       int database = RedisKeys.databaseOf(key);
@@ -133,13 +133,13 @@ final class KeyEvents implements StandingWatch.User {
       for (KeyEvent event : eventsOf(change)) {
         if (flags.has('K') && flags.has(event.flag())) {
           ByteString channel = DATABASES.get(database).keyspace.concat(nameOf(database, key));
-          subscriptions.deliver(channel, NAMES.get(event.ordinal()), key);
+          subscriptions.deliver(channel, EVENT_NAMES.get(event.ordinal()), key);
         }
         if (event == KeyEvent.EXPIRED || (flags.has('E') && flags.has(event.flag()))) {
           sendKeyevent(database, event, key);
         }
       }
-      if (!asksForDel
+      if (!delEnabled
           && change.getType() == Event.EventType.DELETE
           && (!change.getExpired() || change.getEmptied())) {
         sendKeyevent(database, KeyEvent.DEL, key);
@@ -176,16 +176,16 @@ final class KeyEvents implements StandingWatch.User {
   }
 
   @Override
-  public void interrupted() {
+  public void onInterrupted() {
     for (Subscriber subscriber : subscriptions.all(false)) {
-      if (subscriber.topics().stream().anyMatch(KeyEvents::concerns)) {
+      if (subscriber.topics().stream().anyMatch(KeyEvents::canMatch)) {
         subscriber.disconnectForGap();
       }
     }
   }
 
   @Override
-  public void stillInterrupted() {
-    waiting.removeIf(ChangeOutcome::isDone);
+  public void onTickWhileInterrupted() {
+    waiting.removeIf(OneShotCallback::isDone);
   }
 }

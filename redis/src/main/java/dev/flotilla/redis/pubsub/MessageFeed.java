@@ -10,7 +10,7 @@ import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Read;
 import dev.flotilla.proto.mvcc.v1.Event;
-import dev.flotilla.redis.waiting.StandingWatch;
+import dev.flotilla.redis.waiting.OnDemandWatch;
 import dev.flotilla.redis.waiting.Watches;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -22,10 +22,10 @@ import java.util.Map;
  * delivers their messages to this balancer's subscribers. A log's <i>head</i> is the key that every
  * publish to that log writes, so its revision serves as the log position.
  */
-final class MessageFeed implements StandingWatch.User {
-  private record Caller(List<ByteString> heads, ChangeOutcome outcome) {
+final class MessageFeed implements OnDemandWatch.Listener {
+  private record Waiter(List<ByteString> heads, OneShotCallback callback) {
     boolean isDone() {
-      return outcome.isDone();
+      return callback.isDone();
     }
   }
 
@@ -33,21 +33,21 @@ final class MessageFeed implements StandingWatch.User {
   private final TaskLoop loop;
   private final Subscriptions subscriptions;
   private final boolean isSharded;
-  private final StandingWatch watch;
+  private final OnDemandWatch watch;
 
   /** The callers of {@link #catchUp} that are waiting for the next read of the heads. */
-  private List<Caller> queued = new ArrayList<>();
+  private List<Waiter> queued = new ArrayList<>();
 
   /**
    * The callers that share the read in flight, or are waiting for the watch to reach the revisions
    * that it returned.
    */
-  private List<Caller> served = List.of();
+  private List<Waiter> active = List.of();
 
   private boolean reading;
 
   /** The head revisions that the last read returned and that the watch has not reached yet. */
-  private final Map<ByteString, Long> targets = new HashMap<>();
+  private final Map<ByteString, Long> targetRevisions = new HashMap<>();
 
   /** The revision of each head up to which messages have been delivered or can be skipped. */
   private final Map<ByteString, Long> delivered = new HashMap<>();
@@ -63,7 +63,7 @@ final class MessageFeed implements StandingWatch.User {
     this.loop = loop;
     this.subscriptions = subscriptions;
     this.watch =
-        new StandingWatch(
+        new OnDemandWatch(
             watches,
             loop,
             isSharded ? MessageLog.SHARDED_KEYS : MessageLog.KEYS,
@@ -76,9 +76,9 @@ final class MessageFeed implements StandingWatch.User {
    * have been delivered and all later ones are certain to be, or with false if the cluster does not
    * respond. The caller may complete the callback earlier.
    */
-  void catchUp(List<Topic> topics, ChangeOutcome done) {
-    queued.add(new Caller(topics.stream().map(Topic::head).distinct().toList(), done));
-    watch.need();
+  void catchUp(List<Topic> topics, OneShotCallback done) {
+    queued.add(new Waiter(topics.stream().map(Topic::head).distinct().toList(), done));
+    watch.ensureOpen();
     advance();
   }
 
@@ -86,41 +86,43 @@ final class MessageFeed implements StandingWatch.User {
     if (reading || !watch.isLive()) {
       return;
     }
-    targets.entrySet().removeIf(target -> deliveredOf(target.getKey()) >= target.getValue());
-    if (targets.isEmpty()) {
+    targetRevisions
+        .entrySet()
+        .removeIf(target -> deliveredRevision(target.getKey()) >= target.getValue());
+    if (targetRevisions.isEmpty()) {
       finish(true);
     }
-    if (!reading && !queued.isEmpty() && served.stream().allMatch(Caller::isDone)) {
-      served = queued;
+    if (!reading && !queued.isEmpty() && active.stream().allMatch(Waiter::isDone)) {
+      active = queued;
       queued = new ArrayList<>();
-      read();
+      readHeads();
     }
   }
 
-  private long deliveredOf(ByteString head) {
+  private long deliveredRevision(ByteString head) {
     return delivered.getOrDefault(head, 0L);
   }
 
-  private static Command readOf(ByteString head) {
+  private static Command revisionRead(ByteString head) {
     Read.Builder read = Read.newBuilder().setKey(head).setAnyType(true).setOmitValue(true);
     return Command.newBuilder().setRead(read).build();
   }
 
-  private void read() {
+  private void readHeads() {
     reading = true;
-    targets.clear();
+    targetRevisions.clear();
     List<ByteString> heads =
-        served.stream().flatMap(caller -> caller.heads.stream()).distinct().toList();
-    List<Command> reads = heads.stream().map(MessageFeed::readOf).toList();
+        active.stream().flatMap(caller -> caller.heads.stream()).distinct().toList();
+    List<Command> reads = heads.stream().map(MessageFeed::revisionRead).toList();
     loop.whenDone(
-        router.execute(KvRequest.Txn.looseRead(reads, null), CallOptions.DEFAULT),
+        router.execute(KvRequest.Txn.perGroupRead(reads, null), CallOptions.DEFAULT),
         (answer, _) -> {
           reading = false;
           if (answer instanceof KvAnswer.Committed read) {
             for (int i = 0; i < heads.size(); i++) {
               // If the log has no subscribers, skip ahead instead of waiting: the watch may have
               // started after its last message.
-              (subscriptions.listensTo(heads.get(i)) ? targets : delivered)
+              (subscriptions.listensTo(heads.get(i)) ? targetRevisions : delivered)
                   .merge(heads.get(i), read.results().get(i).getRevision(), Math::max);
             }
           } else {
@@ -131,25 +133,25 @@ final class MessageFeed implements StandingWatch.User {
   }
 
   private void finish(boolean caughtUp) {
-    List<Caller> finished = served;
-    served = List.of();
-    finished.forEach(caller -> caller.outcome.complete(caughtUp));
+    List<Waiter> finished = active;
+    active = List.of();
+    finished.forEach(caller -> caller.callback.complete(caughtUp));
   }
 
   @Override
   public boolean needsWatch() {
-    return !subscriptions.isEmpty(isSharded) || !queued.isEmpty() || !served.isEmpty();
+    return !subscriptions.isEmpty(isSharded) || !queued.isEmpty() || !active.isEmpty();
   }
 
   @Override
-  public void begun() {
+  public void onLive() {
     advance();
   }
 
   @Override
-  public void changed(List<Event> events) {
+  public void onEvents(List<Event> events) {
     for (MessageLog.Entry entry : MessageLog.read(events)) {
-      if (entry.revision() > deliveredOf(entry.head())) {
+      if (entry.revision() > deliveredRevision(entry.head())) {
         delivered.put(entry.head(), entry.revision());
         List<ByteString> messages = entry.messages();
         for (int i = 0; i < messages.size(); i += 2) {
@@ -166,15 +168,15 @@ final class MessageFeed implements StandingWatch.User {
   }
 
   @Override
-  public void interrupted() {
+  public void onInterrupted() {
     subscriptions.all(isSharded).forEach(Subscriber::disconnectForGap);
     // The revisions read for these callers may precede the point at which the watch restarts.
-    queued.addAll(served);
-    served = List.of();
+    queued.addAll(active);
+    active = List.of();
   }
 
   @Override
-  public void stillInterrupted() {
-    queued.removeIf(Caller::isDone);
+  public void onTickWhileInterrupted() {
+    queued.removeIf(Waiter::isDone);
   }
 }

@@ -29,7 +29,7 @@ import java.util.concurrent.TimeUnit;
  */
 public final class MessageLog {
   private static final ByteString PREFIX = ByteString.copyFromUtf8("redis/{pubsub}#");
-  private static final ByteString RIGHTS_PREFIX = ByteString.copyFromUtf8("redis/{pubsub}/");
+  private static final ByteString PERMISSION_PREFIX = ByteString.copyFromUtf8("redis/{pubsub}/");
   private static final long TTL_MILLIS = TimeUnit.MINUTES.toMillis(1);
 
   static final KeyInterval KEYS = KeyInterval.ofPrefix(PREFIX);
@@ -38,7 +38,7 @@ public final class MessageLog {
 
   static final KeyInterval SHARDED_KEYS = KeyInterval.ofPrefix(SHARDED_PREFIX);
 
-  private static final ByteString FIRST_PIECE = ByteString.copyFromUtf8("#0");
+  private static final ByteString HEAD_SUFFIX = ByteString.copyFromUtf8("#0");
 
   /** The head key that all ordinary channels share. */
   public static final ByteString HEAD = PREFIX.concat(ByteString.copyFromUtf8("0"));
@@ -52,14 +52,14 @@ public final class MessageLog {
    * Returns the key that represents a channel in permission checks. Nothing is stored under this
    * key.
    */
-  public static ByteString rightsKey(ByteString channel) {
-    return RIGHTS_PREFIX.concat(channel);
+  public static ByteString permissionKey(ByteString channel) {
+    return PERMISSION_PREFIX.concat(channel);
   }
 
   static ByteString shardedHead(ByteString channel) {
     return SHARDED_PREFIX
         .concat(ByteString.copyFromUtf8("{" + Slots.of(channel) + "}"))
-        .concat(FIRST_PIECE);
+        .concat(HEAD_SUFFIX);
   }
 
   /**
@@ -76,9 +76,9 @@ public final class MessageLog {
           byHead.computeIfAbsent(head, _ -> new ArrayList<>()), message.channel, message.text);
     }
     List<Command> writes = new ArrayList<>(1);
-    byHead.forEach((head, ofHead) -> {
-      if (!ofHead.isEmpty()) {
-        writes.addAll(writes(head, ofHead, maxValueBytes));
+    byHead.forEach((head, headMessages) -> {
+      if (!headMessages.isEmpty()) {
+        writes.addAll(writes(head, headMessages, maxValueBytes));
       }
     });
     return writes;
@@ -96,7 +96,7 @@ public final class MessageLog {
     for (int from = 0; from < packed.size(); from += maxValueBytes) {
       Put.Builder put =
           Put.newBuilder()
-              .setKey(key(head, writes.size()))
+              .setKey(chunkKey(head, writes.size()))
               .setValue(packed.substring(from, Math.min(packed.size(), from + maxValueBytes)))
               .setTtlMillis(TTL_MILLIS);
       writes.add(Command.newBuilder().setPut(put).build());
@@ -117,9 +117,9 @@ public final class MessageLog {
     List<Entry> entries = new ArrayList<>();
     for (int i = 0; i < events.size(); i++) {
       ByteString head = events.get(i).getKv().getKey();
-      if (head.endsWith(FIRST_PIECE) && isPut(events.get(i), head)) {
+      if (head.endsWith(HEAD_SUFFIX) && isPut(events.get(i), head)) {
         ByteString packed = events.get(i).getKv().getValue();
-        for (int n = 1; i + n < events.size() && isPut(events.get(i + n), key(head, n)); n++) {
+        for (int n = 1; i + n < events.size() && isPut(events.get(i + n), chunkKey(head, n)); n++) {
           packed = packed.concat(events.get(i + n).getKv().getValue());
         }
         entries.add(new Entry(head, events.get(i).getKv().getVersion(), unpack(packed)));
@@ -140,19 +140,19 @@ public final class MessageLog {
     try {
       List<ByteString> messages = PackedStrings.unpack(packed);
       return messages.size() % 2 == 0 ? messages : List.of();
-    } catch (IllegalArgumentException notMessages) {
+    } catch (IllegalArgumentException malformed) {
       return List.of();
     }
   }
 
-  private static ByteString key(ByteString head, int number) {
+  private static ByteString chunkKey(ByteString head, int number) {
     return number == 0
         ? head
         : head.substring(0, head.size() - 1)
             .concat(ByteString.copyFromUtf8(Integer.toString(number)));
   }
 
-  public static boolean isFirstPiece(ByteString key) {
-    return key.endsWith(FIRST_PIECE);
+  public static boolean isHead(ByteString key) {
+    return key.endsWith(HEAD_SUFFIX);
   }
 }

@@ -32,11 +32,11 @@ public final class NotificationSetting {
    * The time for a change to reach all balancers, each of which refreshes the setting once per
    * second.
    */
-  private static final long SPREAD_NANOS = TimeUnit.MILLISECONDS.toNanos(1_200);
+  private static final long PROPAGATION_NANOS = TimeUnit.MILLISECONDS.toNanos(1_200);
 
   private final KvService router;
   private final TaskLoop loop;
-  private Runnable whenChanged = () -> {};
+  private Runnable changeListener = () -> {};
 
   /** The stored flags, or null if the setting is unset. */
   private volatile @Nullable EventFlags stored;
@@ -44,7 +44,7 @@ public final class NotificationSetting {
   private volatile boolean wantsNotes;
 
   /** True from the first refresh until the value is known. */
-  private volatile boolean isAwaited;
+  private volatile boolean awaitingFirstRead;
 
   private boolean isKnown;
   private boolean reading;
@@ -61,19 +61,19 @@ public final class NotificationSetting {
   }
 
   void onChange(Runnable listener) {
-    whenChanged = listener;
+    changeListener = listener;
   }
 
   /** Returns whether commits must list their keyspace events in a {@link ChangeNote}. */
   public boolean wantsNotes() {
-    return wantsNotes || (isAwaited && hasLevel());
+    return wantsNotes || (awaitingFirstRead && isSupported());
   }
 
   /**
    * Returns whether the feature level (the cluster-wide version that enables new formats) supports
    * the setting.
    */
-  private boolean hasLevel() {
+  private boolean isSupported() {
     return router.layout().level() >= Levels.V0_5;
   }
 
@@ -82,7 +82,7 @@ public final class NotificationSetting {
    * the setting yet.
    */
   boolean isKnown() {
-    return isKnown || (router.knowsLevel() && !hasLevel());
+    return isKnown || (router.knowsLevel() && !isSupported());
   }
 
   /** Returns whether commits must also report which keys they create. */
@@ -97,21 +97,21 @@ public final class NotificationSetting {
   /** Returns the value as CONFIG GET reports it. */
   public String text() {
     EventFlags flags = stored;
-    return flags == null ? EventFlags.WHILE_UNSET : flags.text();
+    return flags == null ? EventFlags.UNSET_TEXT : flags.text();
   }
 
   /** Returns whether the given flags are already in effect. */
-  public boolean is(EventFlags wanted) {
-    return flags().equals(wanted);
+  public boolean isSetTo(EventFlags requested) {
+    return flags().equals(requested);
   }
 
   /**
    * Returns whether the requested events are already covered, so that CONFIG SET may succeed for a
    * client that cannot change the setting.
    */
-  public boolean covers(EventFlags wanted) {
-    return wanted.isOn()
-        && (wanted.isWithin(EventFlags.WHILE_UNSET) || wanted.isWithin(flags().letters()));
+  public boolean covers(EventFlags requested) {
+    return requested.isEnabled()
+        && (requested.isSubsetOf(EventFlags.UNSET_TEXT) || requested.isSubsetOf(flags().letters()));
   }
 
   /**
@@ -119,8 +119,8 @@ public final class NotificationSetting {
    * notifications are enabled.
    */
   public void refresh() {
-    isAwaited = !isKnown;
-    if (reading || !hasLevel()) {
+    awaitingFirstRead = !isKnown;
+    if (reading || !isSupported()) {
       return;
     }
     reading = true;
@@ -132,9 +132,9 @@ public final class NotificationSetting {
         (answer, _) -> {
           reading = false;
           if (changes == changesBefore && answer instanceof KvAnswer.Found found) {
-            take(found.value() == null ? null : EventFlags.parse(found.value().toStringUtf8()));
+            update(found.value() == null ? null : EventFlags.parse(found.value().toStringUtf8()));
           } else if (changes == changesBefore && answer instanceof KvAnswer.Absent) {
-            take(null);
+            update(null);
           }
         });
   }
@@ -143,18 +143,19 @@ public final class NotificationSetting {
    * Stores a new value, and returns the write's response. A successful response is delayed until
    * the other balancers should have read the value.
    */
-  public CompletableFuture<KvAnswer> change(EventFlags wanted) {
+  public CompletableFuture<KvAnswer> change(EventFlags requested) {
     CompletableFuture<KvAnswer> done = new CompletableFuture<>();
-    Put.Builder put = Put.newBuilder().setKey(KEY).setValue(ByteString.copyFromUtf8(wanted.text()));
+    Put.Builder put =
+        Put.newBuilder().setKey(KEY).setValue(ByteString.copyFromUtf8(requested.text()));
     loop.whenDone(
         router.execute(new KvRequest.Write(Command.newBuilder().setPut(put)), CallOptions.DEFAULT),
-        (answer, bug) -> {
-          if (bug != null) {
-            done.completeExceptionally(bug);
+        (answer, failure) -> {
+          if (failure != null) {
+            done.completeExceptionally(failure);
           } else if (answer instanceof KvAnswer.Written) {
             changes++;
-            take(wanted);
-            loop.after(SPREAD_NANOS, () -> done.complete(answer));
+            update(requested);
+            loop.after(PROPAGATION_NANOS, () -> done.complete(answer));
           } else {
             done.complete(answer);
           }
@@ -162,11 +163,11 @@ public final class NotificationSetting {
     return done;
   }
 
-  private void take(@Nullable EventFlags flags) {
+  private void update(@Nullable EventFlags flags) {
     isKnown = true;
     stored = flags;
     wantsNotes = flags().needsNotes();
-    isAwaited = false;
-    whenChanged.run();
+    awaitingFirstRead = false;
+    changeListener.run();
   }
 }

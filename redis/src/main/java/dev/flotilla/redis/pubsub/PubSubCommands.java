@@ -114,7 +114,7 @@ public final class PubSubCommands {
         .add(
             "SPUBLISH shardchannel message",
             3,
-            new KeyPositions.OfChannels(new KeyPositions.Range(1, 1, 1)),
+            new KeyPositions.ShardedChannels(new KeyPositions.Range(1, 1, 1)),
             "Sends a message to a sharded channel's subscribers at all balancers.",
             (context, arguments) -> publish(context, arguments, true),
             PUBSUB,
@@ -127,7 +127,7 @@ public final class PubSubCommands {
         .add(
             "SSUBSCRIBE shardchannel [shardchannel ...]",
             -2,
-            new KeyPositions.OfChannels(new KeyPositions.Range(1, -1, 1)),
+            new KeyPositions.ShardedChannels(new KeyPositions.Range(1, -1, 1)),
             "Receives the messages of sharded channels.",
             null,
             PUBSUB,
@@ -141,7 +141,7 @@ public final class PubSubCommands {
         .add(
             "SUNSUBSCRIBE [shardchannel [shardchannel ...]]",
             -1,
-            new KeyPositions.OfChannels(new KeyPositions.Range(1, -1, 1)),
+            new KeyPositions.ShardedChannels(new KeyPositions.Range(1, -1, 1)),
             "Ends subscriptions to sharded channels.",
             null,
             PUBSUB,
@@ -205,7 +205,8 @@ public final class PubSubCommands {
    * Returns the reply that a subscribed RESP2 client gets instead of the command's usual reply,
    * which it could not distinguish from a message. Returns null if the command runs as usual.
    */
-  public static @Nullable Reply whileSubscribed(CommandSpec command, List<ByteString> arguments) {
+  public static @Nullable Reply replyWhileSubscribed(
+      CommandSpec command, List<ByteString> arguments) {
     String name = command.name();
     if (command.has(RUNS_WHILE_SUBSCRIBED)) {
       return null;
@@ -258,7 +259,7 @@ public final class PubSubCommands {
       counts.add(
           Reply.integer(
               context.maySubscribe(channel)
-                  ? context.channels().subscribersEverywhere(channel, isSharded)
+                  ? context.channels().clusterSubscribers(channel, isSharded)
                   : 0));
     }
     return Reply.array(counts);

@@ -28,18 +28,18 @@ public final class Subscriber {
   /** How long a new subscription waits for unavailable Raft groups. */
   private static final long TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-  private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long RETRY_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /** The reason for disconnecting a subscriber. */
-  public enum Fault {
+  public enum DisconnectReason {
     MISSED_MESSAGES,
     TOO_MUCH_UNREAD,
-    RIGHT_LOST,
+    PERMISSION_LOST,
     /**
      * A subscription could not be started in time. After an error reply, the client would either
      * keep listening without a subscription or terminate.
      */
-    NOT_BEGUN
+    SUBSCRIBE_TIMEOUT
   }
 
   /** The operations that a subscriber needs from its connection. */
@@ -48,7 +48,7 @@ public final class Subscriber {
     boolean mayRead(KeyInterval keys);
 
     /** Reports that a subscription was denied for lack of permission on this key or key prefix. */
-    void denied(ByteString key);
+    void onDenied(ByteString key);
 
     /** Sends an out-of-band push message. */
     void push(Reply reply);
@@ -56,10 +56,10 @@ public final class Subscriber {
     /**
      * Reports that the oldest pending change is waiting for a Raft group, possibly for a long time.
      */
-    void waiting();
+    void onWaiting();
 
     /** Closes the connection. Pending changes get no reply. */
-    void disconnect(Fault fault);
+    void disconnect(DisconnectReason reason);
   }
 
   /**
@@ -68,14 +68,14 @@ public final class Subscriber {
    * @param number the command's sequence number on its connection
    * @param lastReceived the sequence number of the last command that had arrived when this one
    *     started
-   * @param answer receives the last confirmation or an error; earlier confirmations are pushed
+   * @param onReply receives the last confirmation or an error; earlier confirmations are pushed
    */
   public record Change(
       CommandSpec spec,
-      List<ByteString> words,
+      List<ByteString> arguments,
       long number,
       long lastReceived,
-      Consumer<Reply> answer) {}
+      Consumer<Reply> onReply) {}
 
   /** The number of subscriptions of each kind. */
   public record Counts(int channels, int patterns, int shardedChannels) {
@@ -98,16 +98,16 @@ public final class Subscriber {
   private boolean closed;
 
   /** The sequence number of the running command. */
-  private long running;
+  private long runningNumber;
 
   /** The sequence number of the last command that the connection has received. */
-  private long received;
+  private long lastReceivedNumber;
 
   /**
    * The sequence number of the last command that had arrived before the latest catch-up started.
    * Nonzero only during the callback of a successful catch-up.
    */
-  private long caughtUpFor;
+  private long caughtUpThrough;
 
   /**
    * Creates a subscriber. Any thread may call this constructor, because it does not modify the
@@ -128,7 +128,7 @@ public final class Subscriber {
 
   /** Queues a change, to be applied after all earlier ones. */
   public void submit(Change change) {
-    received = change.lastReceived;
+    lastReceivedNumber = change.lastReceived;
     changes.add(change);
     drain();
   }
@@ -141,12 +141,12 @@ public final class Subscriber {
     while (!changing && !closed && !changes.isEmpty()) {
       Change next = changes.remove();
       changing = true;
-      running = next.number;
+      runningNumber = next.number;
       run(
           next.spec,
-          next.words,
+          next.arguments,
           reply -> {
-            next.answer.accept(reply);
+            next.onReply.accept(reply);
             changing = false;
             drain();
           });
@@ -154,51 +154,57 @@ public final class Subscriber {
     draining = false;
   }
 
-  private void run(CommandSpec spec, List<ByteString> command, Consumer<Reply> answer) {
+  private void run(CommandSpec spec, List<ByteString> command, Consumer<Reply> onReply) {
     SessionAction action = spec.action();
-    Topic.Kind of = Topic.Kind.of(action);
-    List<Topic> named = command.stream().skip(1).map(argument -> new Topic(argument, of)).toList();
-    Reply kind = Reply.bulk(spec.name());
+    Topic.Kind topicKind = Topic.Kind.of(action);
+    List<Topic> requested =
+        command.stream().skip(1).map(argument -> new Topic(argument, topicKind)).toList();
+    Reply commandName = Reply.bulk(spec.name());
     if (action.subscribes()) {
-      subscribe(kind, named, broker.loop.nanoTime() + TIMEOUT_NANOS, answer);
+      subscribe(commandName, requested, broker.loop.nanoTime() + TIMEOUT_NANOS, onReply);
       return;
     }
     List<Topic> ended =
-        named.isEmpty() ? topics.stream().filter(topic -> topic.kind() == of).toList() : named;
+        requested.isEmpty()
+            ? topics.stream().filter(topic -> topic.kind() == topicKind).toList()
+            : requested;
     if (ended.isEmpty()) {
-      answer.accept(confirmation(kind, null, of));
+      onReply.accept(confirmation(commandName, null, topicKind));
     } else {
-      unsubscribe(kind, ended, answer);
+      unsubscribe(commandName, ended, onReply);
     }
   }
 
   private void subscribe(
-      Reply kind, List<Topic> named, long deadlineNanos, Consumer<Reply> answer) {
+      Reply commandName, List<Topic> requested, long deadlineNanos, Consumer<Reply> onReply) {
     if (closed) {
       return;
     }
-    Reply refusal = refusal(named);
-    if (refusal != null) {
+    Reply error = validate(requested);
+    if (error != null) {
 
-      answer.accept(refusal);
+      onReply.accept(error);
       return;
     }
     catchUp(
-        named,
-        named.stream().anyMatch(KeyEvents::concerns),
+        requested,
+        requested.stream().anyMatch(KeyEvents::canMatch),
         caughtUp -> {
           if (closed) {
             return;
           }
           if (caughtUp) {
 
-            Reply late = refusal(named); // other clients may have used up the memory meanwhile
-            answer.accept(late != null ? late : confirm(kind, named, this::add));
+            Reply lateError =
+                validate(requested); // other clients may have used up the memory meanwhile
+            onReply.accept(
+                lateError != null ? lateError : confirm(commandName, requested, this::add));
           } else if (broker.loop.nanoTime() - deadlineNanos < 0) {
-            connection.waiting();
-            broker.loop.after(PAUSE_NANOS, () -> subscribe(kind, named, deadlineNanos, answer));
+            connection.onWaiting();
+            broker.loop.after(
+                RETRY_DELAY_NANOS, () -> subscribe(commandName, requested, deadlineNanos, onReply));
           } else {
-            disconnect(Fault.NOT_BEGUN);
+            disconnect(DisconnectReason.SUBSCRIBE_TIMEOUT);
           }
         });
   }
@@ -208,68 +214,69 @@ public final class Subscriber {
    * together share one read: Celery pipelines hundreds of them, and would miss a task result if its
    * SUBSCRIBE had to wait for one read per command.
    */
-  private void catchUp(List<Topic> changing, boolean withKeyEvents, Consumer<Boolean> then) {
+  private void catchUp(List<Topic> changing, boolean withKeyEvents, Consumer<Boolean> callback) {
     if (changing.getFirst().isSharded()) {
-      broker.catchUp(changing, false, then); // not shared: each slot has a separate message log
+      broker.catchUp(changing, false, callback); // not shared: each slot has a separate message log
       return;
     }
-    if (running <= caughtUpFor && !withKeyEvents) {
-      then.accept(true);
+    if (runningNumber <= caughtUpThrough && !withKeyEvents) {
+      callback.accept(true);
       return;
     }
-    long arrived = received;
+    long arrived = lastReceivedNumber;
     broker.catchUp(
         changing,
         withKeyEvents,
         caughtUp -> {
-          caughtUpFor = caughtUp ? arrived : 0;
-          then.accept(caughtUp); // runs the next commands, until one has to wait
-          caughtUpFor = 0;
+          caughtUpThrough = caughtUp ? arrived : 0;
+          callback.accept(caughtUp); // runs the next commands, until one has to wait
+          caughtUpThrough = 0;
         });
   }
 
-  private @Nullable Reply refusal(List<Topic> named) {
-    long more = 0;
-    for (Topic topic : named) {
+  private @Nullable Reply validate(List<Topic> requested) {
+    long addedBytes = 0;
+    for (Topic topic : requested) {
       if (topic.name().size() > Topic.MAX_NAME_BYTES) {
         return Reply.error("ERR a channel or pattern exceeds the limit of 4 KiB");
       }
       ByteString key =
-          MessageLog.rightsKey(
+          MessageLog.permissionKey(
               topic.isPattern() ? Glob.of(topic.name()).literalPrefix() : topic.name());
       if (!connection.mayRead(
           topic.isPattern() ? KeyInterval.ofPrefix(key) : KeyInterval.ofKey(key))) {
-        connection.denied(key);
+        connection.onDenied(key);
         return Reply.error(PubSubCommands.NO_PERMISSION);
       }
-      more += topics.contains(topic) ? 0 : topic.bytes();
+      addedBytes += topics.contains(topic) ? 0 : topic.bytes();
     }
-    if (bytes + more > broker.maxSubscriptionBytes / 4) {
-      return tooMany(broker.maxSubscriptionBytes / 4, "connection");
+    if (bytes + addedBytes > broker.maxSubscriptionBytes / 4) {
+      return limitError(broker.maxSubscriptionBytes / 4, "connection");
     }
-    if (broker.subscriptions.bytes() + more > broker.maxSubscriptionBytes) {
-      return tooMany(broker.maxSubscriptionBytes, "balancer");
+    if (broker.subscriptions.bytes() + addedBytes > broker.maxSubscriptionBytes) {
+      return limitError(broker.maxSubscriptionBytes, "balancer");
     }
     return null;
   }
 
-  private void unsubscribe(Reply kind, List<Topic> named, Consumer<Reply> answer) {
-    List<Topic> held = named.stream().filter(topics::contains).toList();
-    if (held.isEmpty()) {
-      answer.accept(confirm(kind, named, _ -> {}));
+  private void unsubscribe(Reply commandName, List<Topic> requested, Consumer<Reply> onReply) {
+    List<Topic> subscribed = requested.stream().filter(topics::contains).toList();
+    if (subscribed.isEmpty()) {
+      onReply.accept(confirm(commandName, requested, _ -> {}));
     } else {
-      catchUp(held, false, _ -> answer.accept(confirm(kind, named, this::remove)));
+      catchUp(
+          subscribed, false, _ -> onReply.accept(confirm(commandName, requested, this::remove)));
     }
   }
 
   /**
    * Applies a change to each topic. Pushes all confirmations except the last, which is returned.
    */
-  private Reply confirm(Reply kind, List<Topic> named, Consumer<Topic> change) {
-    List<Reply> confirmations = new ArrayList<>(named.size());
-    for (Topic topic : named) {
+  private Reply confirm(Reply commandName, List<Topic> requested, Consumer<Topic> change) {
+    List<Reply> confirmations = new ArrayList<>(requested.size());
+    for (Topic topic : requested) {
       change.accept(topic);
-      confirmations.add(confirmation(kind, topic.name(), topic.kind()));
+      confirmations.add(confirmation(commandName, topic.name(), topic.kind()));
     }
     Reply last = confirmations.removeLast();
     if (!closed) {
@@ -278,9 +285,9 @@ public final class Subscriber {
     return last;
   }
 
-  private Reply confirmation(Reply kind, @Nullable ByteString name, Topic.Kind of) {
-    int count = of == Topic.Kind.SHARDED_CHANNEL ? sharded : topics.size() - sharded;
-    return new Reply.Push(List.of(kind, Reply.bulk(name), Reply.integer(count)));
+  private Reply confirmation(Reply commandName, @Nullable ByteString name, Topic.Kind topicKind) {
+    int count = topicKind == Topic.Kind.SHARDED_CHANNEL ? sharded : topics.size() - sharded;
+    return new Reply.Push(List.of(commandName, Reply.bulk(name), Reply.integer(count)));
   }
 
   private void add(Topic topic) {
@@ -304,28 +311,28 @@ public final class Subscriber {
   /**
    * Delivers a message, or disconnects the client if it has lost permission for the channel.
    *
-   * @param about the key that the message reveals, if any; a client that may not read this key does
-   *     not get the message
+   * @param revealedKey the key that the message reveals, if any; a client that may not read this
+   *     key does not get the message
    */
-  void receive(Reply message, ByteString rightsKey, @Nullable ByteString about) {
+  void receive(Reply message, ByteString permissionKey, @Nullable ByteString revealedKey) {
     if (closed) {
       return;
     }
-    if (!connection.mayRead(KeyInterval.ofKey(rightsKey))) {
-      disconnect(Fault.RIGHT_LOST);
-    } else if (about == null || connection.mayRead(KeyInterval.ofKey(about))) {
+    if (!connection.mayRead(KeyInterval.ofKey(permissionKey))) {
+      disconnect(DisconnectReason.PERMISSION_LOST);
+    } else if (revealedKey == null || connection.mayRead(KeyInterval.ofKey(revealedKey))) {
       connection.push(message);
     }
   }
 
   void disconnectForGap() {
-    disconnect(Fault.MISSED_MESSAGES);
+    disconnect(DisconnectReason.MISSED_MESSAGES);
   }
 
-  private void disconnect(Fault fault) {
+  private void disconnect(DisconnectReason reason) {
     if (!closed) {
       close();
-      connection.disconnect(fault);
+      connection.disconnect(reason);
     }
   }
 
@@ -336,8 +343,9 @@ public final class Subscriber {
     List.copyOf(topics).forEach(this::remove);
   }
 
-  private static Reply tooMany(long maxBytes, String owner) {
+  private static Reply limitError(long maxBytes, String owner) {
     String limit = (maxBytes >> 20) + " MiB for one " + owner;
-    return Reply.error("ERR the subscriptions exceed the limit of " + limit + InputLimits.REMEDY);
+    return Reply.error(
+        "ERR the subscriptions exceed the limit of " + limit + InputLimits.RAISE_LIMIT_HINT);
   }
 }

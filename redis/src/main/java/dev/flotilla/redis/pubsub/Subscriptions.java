@@ -31,23 +31,23 @@ final class Subscriptions implements Channels {
    */
   private static final int COUNT_BYTES = 12;
 
-  private record Audience(Predicate<ByteString> matcher, Set<Subscriber> subscribers) {}
+  private record SubscriberSet(Predicate<ByteString> matcher, Set<Subscriber> subscribers) {}
 
-  private final Map<ByteString, Audience> channels = new LinkedHashMap<>();
-  private final Map<ByteString, Audience> patterns = new LinkedHashMap<>();
-  private final Map<ByteString, Audience> sharded = new LinkedHashMap<>();
+  private final Map<ByteString, SubscriberSet> channels = new LinkedHashMap<>();
+  private final Map<ByteString, SubscriberSet> patterns = new LinkedHashMap<>();
+  private final Map<ByteString, SubscriberSet> sharded = new LinkedHashMap<>();
 
   /** The number of subscriptions per {@link MessageLog}, keyed by the log's head (first) key. */
-  private final Map<ByteString, Integer> byHead = new LinkedHashMap<>();
+  private final Map<ByteString, Integer> countByHead = new LinkedHashMap<>();
 
   /** Counts the subscribers at the other balancers. */
-  final SubscriberCensus census;
+  final SubscriberCounter counter;
 
   private long bytes;
-  private int ofKeyEvents;
+  private int keyEventSubscriptions;
 
   Subscriptions(KvService router, TaskLoop loop) {
-    census = new SubscriberCensus(router, loop, this);
+    counter = new SubscriberCounter(router, loop, this);
   }
 
   /**
@@ -57,17 +57,17 @@ final class Subscriptions implements Channels {
   synchronized Map<Topic, Integer> counts(int maxBytes) {
     Map<Topic, Integer> counts = new LinkedHashMap<>();
     for (Topic.Kind kind : List.of(Topic.Kind.CHANNEL, Topic.Kind.SHARDED_CHANNEL)) {
-      int room = maxBytes / 2;
-      for (Map.Entry<ByteString, Audience> each :
+      int remainingBytes = maxBytes / 2;
+      for (Map.Entry<ByteString, SubscriberSet> entry :
           (kind == Topic.Kind.CHANNEL ? channels : sharded).entrySet()) {
-        if (each.getKey().size() > maxBytes / 8) {
+        if (entry.getKey().size() > maxBytes / 8) {
           continue; // such a long name would displace many other channels
         }
-        room -= each.getKey().size() + COUNT_BYTES;
-        if (room < 0) {
+        remainingBytes -= entry.getKey().size() + COUNT_BYTES;
+        if (remainingBytes < 0) {
           break;
         }
-        counts.put(new Topic(each.getKey(), kind), each.getValue().subscribers.size());
+        counts.put(new Topic(entry.getKey(), kind), entry.getValue().subscribers.size());
       }
     }
     return counts;
@@ -75,39 +75,40 @@ final class Subscriptions implements Channels {
 
   /**
    * Returns the cluster-wide subscriber count. This method is not synchronized, to avoid a
-   * deadlock: {@link SubscriberCensus} calls this class while holding its own monitor.
+   * deadlock: {@link SubscriberCounter} calls this class while holding its own monitor.
    */
   @Override
-  public long subscribersEverywhere(ByteString channel, boolean isSharded) {
+  public long clusterSubscribers(ByteString channel, boolean isSharded) {
     return isSharded
         ? shardedSubscribers(channel)
-            + census.elsewhere(new Topic(channel, Topic.Kind.SHARDED_CHANNEL))
-        : subscribers(channel) + census.elsewhere(new Topic(channel, Topic.Kind.CHANNEL));
+            + counter.remoteCount(new Topic(channel, Topic.Kind.SHARDED_CHANNEL))
+        : subscribers(channel) + counter.remoteCount(new Topic(channel, Topic.Kind.CHANNEL));
   }
 
   synchronized void add(Topic topic, Subscriber subscriber) {
     mapOf(topic)
-        .computeIfAbsent(topic.name(), _ -> new Audience(topic.matcher(), new LinkedHashSet<>()))
+        .computeIfAbsent(
+            topic.name(), _ -> new SubscriberSet(topic.matcher(), new LinkedHashSet<>()))
         .subscribers
         .add(subscriber);
     bytes += topic.bytes();
-    ofKeyEvents += KeyEvents.concerns(topic) ? 1 : 0;
-    byHead.merge(topic.head(), 1, Integer::sum);
+    keyEventSubscriptions += KeyEvents.canMatch(topic) ? 1 : 0;
+    countByHead.merge(topic.head(), 1, Integer::sum);
   }
 
   synchronized void remove(Topic topic, Subscriber subscriber) {
-    Audience audience = mapOf(topic).get(topic.name());
-    if (audience != null && audience.subscribers.remove(subscriber)) {
+    SubscriberSet subscriberSet = mapOf(topic).get(topic.name());
+    if (subscriberSet != null && subscriberSet.subscribers.remove(subscriber)) {
       bytes -= topic.bytes();
-      ofKeyEvents -= KeyEvents.concerns(topic) ? 1 : 0;
-      byHead.computeIfPresent(topic.head(), (_, count) -> count == 1 ? null : count - 1);
-      if (audience.subscribers.isEmpty()) {
+      keyEventSubscriptions -= KeyEvents.canMatch(topic) ? 1 : 0;
+      countByHead.computeIfPresent(topic.head(), (_, count) -> count == 1 ? null : count - 1);
+      if (subscriberSet.subscribers.isEmpty()) {
         mapOf(topic).remove(topic.name());
       }
     }
   }
 
-  private Map<ByteString, Audience> mapOf(Topic topic) {
+  private Map<ByteString, SubscriberSet> mapOf(Topic topic) {
     return switch (topic.kind()) {
       case CHANNEL -> channels;
       case PATTERN -> patterns;
@@ -119,63 +120,65 @@ final class Subscriptions implements Channels {
     return bytes;
   }
 
-  boolean isEmpty(boolean ofSharded) {
-    return ofSharded ? sharded.isEmpty() : channels.isEmpty() && patterns.isEmpty();
+  boolean isEmpty(boolean isSharded) {
+    return isSharded ? sharded.isEmpty() : channels.isEmpty() && patterns.isEmpty();
   }
 
   boolean wantsKeyEvents() {
-    return ofKeyEvents > 0;
+    return keyEventSubscriptions > 0;
   }
 
   boolean listensTo(ByteString head) {
-    return byHead.containsKey(head);
+    return countByHead.containsKey(head);
   }
 
   /**
-   * Returns the subscribers of sharded channels if {@code ofSharded} is true, and otherwise those
+   * Returns the subscribers of sharded channels if {@code isSharded} is true, and otherwise those
    * of ordinary channels and patterns.
    */
-  List<Subscriber> all(boolean ofSharded) {
+  List<Subscriber> all(boolean isSharded) {
     Set<Subscriber> all = new LinkedHashSet<>();
-    (ofSharded ? List.of(sharded) : List.of(channels, patterns))
-        .forEach(map -> map.values().forEach(audience -> all.addAll(audience.subscribers)));
+    (isSharded ? List.of(sharded) : List.of(channels, patterns))
+        .forEach(
+            map -> map.values().forEach(subscriberSet -> all.addAll(subscriberSet.subscribers)));
     return List.copyOf(all);
   }
 
   /**
    * Delivers a message to the subscribers of the channel and of all matching patterns.
    *
-   * @param about the stored key that the message reveals, if any
+   * @param revealedKey the stored key that the message reveals, if any
    */
-  void deliver(ByteString channel, ByteString message, @Nullable ByteString about) {
-    Audience direct = channels.get(channel);
+  void deliver(ByteString channel, ByteString message, @Nullable ByteString revealedKey) {
+    SubscriberSet direct = channels.get(channel);
     if (direct != null) {
-      send(direct, channel, about, List.of(MESSAGE, Reply.bulk(channel), Reply.bulk(message)));
+      send(
+          direct, channel, revealedKey, List.of(MESSAGE, Reply.bulk(channel), Reply.bulk(message)));
     }
     // Collect the matches first, because delivery may disconnect a subscriber, which modifies the
     // maps.
-    List<Map.Entry<ByteString, Audience>> matches = new ArrayList<>(0);
-    for (Map.Entry<ByteString, Audience> pattern : patterns.entrySet()) {
+    List<Map.Entry<ByteString, SubscriberSet>> matches = new ArrayList<>(0);
+    for (Map.Entry<ByteString, SubscriberSet> pattern : patterns.entrySet()) {
       if (pattern.getValue().matcher.test(channel)) {
         matches.add(Map.entry(pattern.getKey(), pattern.getValue()));
       }
     }
-    for (Map.Entry<ByteString, Audience> match : matches) {
+    for (Map.Entry<ByteString, SubscriberSet> match : matches) {
       List<Reply> items =
           List.of(
               PATTERN_MESSAGE,
               Reply.bulk(match.getKey()),
               Reply.bulk(channel),
               Reply.bulk(message));
-      send(match.getValue(), channel, about, items);
+      send(match.getValue(), channel, revealedKey, items);
     }
   }
 
   void deliverSharded(ByteString channel, ByteString message) {
-    Audience audience = sharded.get(channel);
-    if (audience != null) {
+    SubscriberSet subscriberSet = sharded.get(channel);
+    if (subscriberSet != null) {
       send(
-          audience,
+          subscriberSet,
           channel,
           null,
           List.of(SHARDED_MESSAGE, Reply.bulk(channel), Reply.bulk(message)));
@@ -183,26 +186,29 @@ final class Subscriptions implements Channels {
   }
 
   private void send(
-      Audience audience, ByteString channel, @Nullable ByteString about, List<Reply> items) {
+      SubscriberSet subscriberSet,
+      ByteString channel,
+      @Nullable ByteString revealedKey,
+      List<Reply> items) {
     Reply push = new Reply.Push(items);
-    ByteString rightsKey = MessageLog.rightsKey(channel);
-    for (Subscriber subscriber : List.copyOf(audience.subscribers)) {
-      subscriber.receive(push, rightsKey, about);
+    ByteString permissionKey = MessageLog.permissionKey(channel);
+    for (Subscriber subscriber : List.copyOf(subscriberSet.subscribers)) {
+      subscriber.receive(push, permissionKey, revealedKey);
     }
   }
 
   @Override
   public synchronized long receivers(ByteString channel) {
     long count = subscribers(channel);
-    for (Audience audience : patterns.values()) {
-      count += audience.matcher.test(channel) ? audience.subscribers.size() : 0;
+    for (SubscriberSet subscriberSet : patterns.values()) {
+      count += subscriberSet.matcher.test(channel) ? subscriberSet.subscribers.size() : 0;
     }
     return count;
   }
 
   private synchronized long subscribers(ByteString channel) {
-    Audience audience = channels.get(channel);
-    return audience == null ? 0 : audience.subscribers.size();
+    SubscriberSet subscriberSet = channels.get(channel);
+    return subscriberSet == null ? 0 : subscriberSet.subscribers.size();
   }
 
   @Override
@@ -217,8 +223,8 @@ final class Subscriptions implements Channels {
 
   @Override
   public synchronized long shardedSubscribers(ByteString channel) {
-    Audience audience = sharded.get(channel);
-    return audience == null ? 0 : audience.subscribers.size();
+    SubscriberSet subscriberSet = sharded.get(channel);
+    return subscriberSet == null ? 0 : subscriberSet.subscribers.size();
   }
 
   @Override

@@ -49,12 +49,12 @@ final class UnconfirmedChanges {
    * Returns a future that completes when the changes currently pending for a channel have finished,
    * or null if there are none.
    */
-  @Nullable CompletableFuture<?> of(ByteString channel) {
+  @Nullable CompletableFuture<?> pendingFor(ByteString channel) {
     Pending direct = channels.get(channel);
     CompletableFuture<?> all = direct == null ? null : direct.done;
-    Pending ofSharded = sharded.get(channel);
-    if (ofSharded != null) {
-      all = all == null ? ofSharded.done : CompletableFuture.allOf(all, ofSharded.done);
+    Pending shardedChange = sharded.get(channel);
+    if (shardedChange != null) {
+      all = all == null ? shardedChange.done : CompletableFuture.allOf(all, shardedChange.done);
     }
     for (Pending pending : patterns.values()) {
       if (pending.matcher.test(channel)) {

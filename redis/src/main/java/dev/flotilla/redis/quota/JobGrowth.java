@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class JobGrowth {
   /** The command groups that remove whole keys rather than elements. */
-  private static final Set<CommandGroup> ON_WHOLE_KEYS =
+  private static final Set<CommandGroup> WHOLE_KEY_GROUPS =
       EnumSet.of(CommandGroup.GENERIC, CommandGroup.STRING, CommandGroup.SERVER);
 
   /** The bytes that a job may add for each element that it moves within a cycle of queues. */
@@ -47,7 +47,7 @@ public final class JobGrowth {
   private static final int MAX_LOCK_BYTES = 256;
   private static final ByteString STALLED_CHECK = ByteString.copyFromUtf8(":stalled-check");
 
-  private boolean removes;
+  private boolean hasRemovals;
 
   /** The collections from which a command has removed elements. */
   private final Set<ByteString> shortened = new LinkedHashSet<>();
@@ -87,16 +87,16 @@ public final class JobGrowth {
    * Records the effect on a key of a command that can free space. A null item means that the key is
    * absent.
    */
-  public void noteRemoval(
+  public void recordRemoval(
       CommandSpec command, ByteString key, @Nullable Item before, @Nullable Item after) {
     if (Objects.equals(valueOf(before), valueOf(after))) {
       return;
     }
     // Setting a hash field's TTL removes nothing, so it must not permit growth by the rest of the
     // job.
-    removes |= command.group() != CommandGroup.HASH || lengthOf(after) < lengthOf(before);
+    hasRemovals |= command.group() != CommandGroup.HASH || lengthOf(after) < lengthOf(before);
     releasesLock |= after == null && isLock(before);
-    if (before == null || ON_WHOLE_KEYS.contains(command.group())) {
+    if (before == null || WHOLE_KEY_GROUPS.contains(command.group())) {
       return;
     }
     long removed = lengthOf(before) - lengthOf(after);
@@ -113,8 +113,8 @@ public final class JobGrowth {
    * Returns whether the job has removed any key or element, in which case only an overfull quota
    * can reject it.
    */
-  public boolean removes() {
-    return removes;
+  public boolean hasRemovals() {
+    return hasRemovals;
   }
 
   /**
@@ -140,13 +140,13 @@ public final class JobGrowth {
   /**
    * Returns the key prefix of the first quota that rejects the job, or null if the job is accepted.
    */
-  public @Nullable ByteString refusingQuota(QueueFlows flows) {
+  public @Nullable ByteString rejectingQuota(QueueFlows flows) {
     for (var quota : changes.entrySet()) {
-      Map<ByteString, Change> counted = quota.getValue();
-      removeStalledCheck(counted);
-      QuotaGrowth growth = sumOf(counted);
+      Map<ByteString, Change> keyChanges = quota.getValue();
+      exemptStalledCheck(keyChanges);
+      QuotaGrowth growth = sumOf(keyChanges);
       // isWorkerStep comes first, because it must also record the moves that add no bytes.
-      if (!isWorkerStep(counted, growth, flows)
+      if (!isWorkerStep(keyChanges, growth, flows)
           && QuotaRules.addsBytes(growth)
           && !QuotaRules.onlyRenames(growth)) {
         return quota.getKey();
@@ -160,20 +160,20 @@ public final class JobGrowth {
    * takes a lock, and copies the IDs of the active tasks into a set. Only the names of these two
    * keys distinguish that from a producer's write.
    */
-  private static void removeStalledCheck(Map<ByteString, Change> counted) {
-    counted.entrySet().stream()
-        .filter(each -> each.getKey().endsWith(STALLED_CHECK) && isLock(each.getValue().after))
+  private static void exemptStalledCheck(Map<ByteString, Change> keyChanges) {
+    keyChanges.entrySet().stream()
+        .filter(entry -> entry.getKey().endsWith(STALLED_CHECK) && isLock(entry.getValue().after))
         .map(Map.Entry::getKey)
         .findFirst()
         .ifPresent(lock -> {
-          counted.remove(lock);
-          counted.remove(lock.substring(0, lock.size() - "-check".length()));
+          keyChanges.remove(lock);
+          keyChanges.remove(lock.substring(0, lock.size() - "-check".length()));
         });
   }
 
-  private static QuotaGrowth sumOf(Map<ByteString, Change> counted) {
+  private static QuotaGrowth sumOf(Map<ByteString, Change> keyChanges) {
     QuotaGrowth.Builder sum = QuotaGrowth.newBuilder();
-    counted.forEach((key, change) ->
+    keyChanges.forEach((key, change) ->
         sum.setKeys(sum.getKeys() + change.keys)
             .setNameBytes(sum.getNameBytes() + change.keys * key.size())
             .setContentBytes(sum.getContentBytes() + change.bytes));
@@ -185,9 +185,9 @@ public final class JobGrowth {
    * within a cycle of queues.
    */
   private boolean isWorkerStep(
-      Map<ByteString, Change> counted, QuotaGrowth growth, QueueFlows flows) {
+      Map<ByteString, Change> keyChanges, QuotaGrowth growth, QueueFlows flows) {
     Set<ByteString> targets = new LinkedHashSet<>();
-    counted.forEach((key, change) -> {
+    keyChanges.forEach((key, change) -> {
       if (change.elements > 0 || (change.elements == 0 && shortened.contains(key))) {
         targets.add(key);
       }
@@ -195,11 +195,11 @@ public final class JobGrowth {
     boolean drains = false;
     int sources = 0;
     long allowedBytes = 0;
-    for (var each : counted.entrySet()) {
-      Change change = each.getValue();
-      boolean isShorter = change.elements < 0 && shortened.contains(each.getKey());
-      if ((isShorter || consumedStreams.contains(each.getKey())) && sources++ < MAX_SOURCES) {
-        drains |= !flows.addAndFindCycle(each.getKey(), targets);
+    for (var entry : keyChanges.entrySet()) {
+      Change change = entry.getValue();
+      boolean isShorter = change.elements < 0 && shortened.contains(entry.getKey());
+      if ((isShorter || consumedStreams.contains(entry.getKey())) && sources++ < MAX_SOURCES) {
+        drains |= !flows.addAndFindCycle(entry.getKey(), targets);
       }
       if (isShorter) {
         // An element's size doubles when it moves to a sorted set, which stores it in two trees.
@@ -208,9 +208,9 @@ public final class JobGrowth {
     }
     // A worker that finishes an attempt at a task stores a result or a stack trace, which may have
     // any size.
-    boolean endsAttempt = releasesLock && shortened.stream().anyMatch(counted::containsKey);
+    boolean endsAttempt = releasesLock && shortened.stream().anyMatch(keyChanges::containsKey);
     boolean fits = endsAttempt || growth.getNameBytes() + growth.getContentBytes() <= allowedBytes;
-    return drains || (fits && counted.values().stream().noneMatch(Change::storesValue));
+    return drains || (fits && keyChanges.values().stream().noneMatch(Change::storesValue));
   }
 
   private static boolean isLock(@Nullable Item item) {

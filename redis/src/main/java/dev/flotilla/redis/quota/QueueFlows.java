@@ -38,7 +38,7 @@ public final class QueueFlows {
 
   private final LongSupplier nanoTime;
   private long bytes;
-  private long sinceNanos;
+  private long clearedAtNanos;
 
   public QueueFlows(LongSupplier nanoTime) {
     this.nanoTime = nanoTime;
@@ -50,25 +50,25 @@ public final class QueueFlows {
       return false;
     }
     long now = nanoTime.getAsLong();
-    if (bytes == 0 || bytes > MAX_BYTES || now - sinceNanos > MAX_AGE_NANOS) {
-      sinceNanos = now;
+    if (bytes == 0 || bytes > MAX_BYTES || now - clearedAtNanos > MAX_AGE_NANOS) {
+      clearedAtNanos = now;
       targetsBySource.clear();
       bytes = 0;
     }
     bytes += targetsBySource.containsKey(source) ? 0 : ENTRY_BYTES + source.size();
     Set<ByteString> edges = targetsBySource.computeIfAbsent(source, _ -> new LinkedHashSet<>());
-    Deque<ByteString> open = new ArrayDeque<>();
+    Deque<ByteString> frontier = new ArrayDeque<>();
     for (ByteString target : targets) {
       if (targetsBySource.containsKey(target)) {
         bytes += edges.add(target) ? ENTRY_BYTES + target.size() : 0;
-        open.add(target);
+        frontier.add(target);
       }
     }
     Set<ByteString> reached = new LinkedHashSet<>();
-    while (!open.isEmpty()) {
-      ByteString next = open.remove();
+    while (!frontier.isEmpty()) {
+      ByteString next = frontier.remove();
       if (reached.add(next)) {
-        open.addAll(targetsBySource.getOrDefault(next, Set.of()));
+        frontier.addAll(targetsBySource.getOrDefault(next, Set.of()));
       }
     }
     return reached.contains(source);

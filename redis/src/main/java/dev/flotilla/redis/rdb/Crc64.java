@@ -31,8 +31,8 @@ final class Crc64 {
 
   private Crc64() {}
 
-  static long update(long before, byte[] bytes, int from, int to) {
-    long crc = before;
+  static long update(long previousCrc, byte[] bytes, int from, int to) {
+    long crc = previousCrc;
     int i = from;
     for (; i + Long.BYTES <= to; i += Long.BYTES) {
       long word = crc ^ (long) WORDS.get(bytes, i);

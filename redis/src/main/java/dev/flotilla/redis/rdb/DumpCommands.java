@@ -35,13 +35,13 @@ public final class DumpCommands {
   private static final int ELEMENT_WORK = 64;
 
   /** The minimum storage overhead of an element in a B+tree page. */
-  private static final int ELEMENT_BYTES = 2;
+  private static final int ELEMENT_OVERHEAD_BYTES = 2;
 
   /**
    * The memory limit for one consumer group. The size limits of payloads and replies are lower, so
    * they are reached first.
    */
-  private static final long GROUP_BYTES = 128 << 20;
+  private static final long MAX_CONSUMER_GROUP_BYTES = 128 << 20;
 
   private DumpCommands() {}
 
@@ -69,7 +69,7 @@ public final class DumpCommands {
   }
 
   private static RdbLimits limits(CommandContext context) {
-    return new RdbLimits(context.maxValueBytes(), GROUP_BYTES);
+    return new RdbLimits(context.maxValueBytes(), MAX_CONSUMER_GROUP_BYTES);
   }
 
   private static Reply dump(CommandContext context, List<ByteString> arguments) {
@@ -90,16 +90,16 @@ public final class DumpCommands {
     }
     try (RdbValueWriter value = new RdbValueWriter(whole.type(), limits(context), null)) {
       whole.elements().forEach(value::add);
-      String problem = value.problem();
+      String problem = value.rejectionReason();
       if (problem != null) {
         throw new LimitExceeded("ERR the key cannot be dumped: " + problem);
       }
       return Reply.bulk(
           RdbPayload.write(
-              value.hasDeadlines() ? RdbPayload.VERSION_WITH_DEADLINES : RdbPayload.VERSION,
+              value.hasExpiringFields() ? RdbPayload.VERSION_WITH_FIELD_EXPIRY : RdbPayload.VERSION,
               out ->
                   value.writeTo(
-                      out.u8(value.code(RdbDialect.REDIS)), whole.header(), RdbDialect.REDIS)));
+                      out.u8(value.typeCode(RdbDialect.REDIS)), whole.header(), RdbDialect.REDIS)));
     }
   }
 
@@ -150,7 +150,7 @@ public final class DumpCommands {
   private static WholeValue read(CommandContext context, ByteString key, ByteString bytes) {
     context.charge(bytes.size());
     RdbPayload payload =
-        RdbPayload.check(bytes)
+        RdbPayload.parse(bytes)
             .orElseThrow(() -> new CommandError("ERR DUMP payload version or checksum are wrong"));
     RdbInput in = context.limits().isLarge() ? payload.largeBody() : payload.body();
     RdbValueReader reader =
@@ -163,7 +163,7 @@ public final class DumpCommands {
             code,
             element -> {
               if (code != RdbCodes.STRING) {
-                size[0] += element.bytes() + ELEMENT_BYTES;
+                size[0] += element.bytes() + ELEMENT_OVERHEAD_BYTES;
                 context.charge(element.bytes() + ELEMENT_WORK);
                 // The first element is subject only to the per-element size limit.
                 context.limits().requireWritable(elements.isEmpty() ? 0 : size[0]);
@@ -179,18 +179,18 @@ public final class DumpCommands {
               }
               elements.add(element);
             });
-    if (value.problem() != null) {
-      throw new CommandError("ERR the value cannot be restored: " + value.problem());
+    if (value.rejectionReason() != null) {
+      throw new CommandError("ERR the value cannot be restored: " + value.rejectionReason());
     }
 
     if ((value.isEmpty() && !value.hasExpiredFields()) || !in.isAtEnd()) {
-      throw in.damaged(value.isEmpty() ? "it has no elements" : "more follows its end");
+      throw in.formatError(value.isEmpty() ? "it has no elements" : "more follows its end");
     }
     return new WholeValue(reader.typeOf(code), elements, value.header());
   }
 
-  private static void require(boolean holds, String error) {
-    if (!holds) {
+  private static void require(boolean condition, String error) {
+    if (!condition) {
       throw new CommandError(error);
     }
   }

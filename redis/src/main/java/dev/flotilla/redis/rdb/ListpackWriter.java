@@ -12,25 +12,25 @@ final class ListpackWriter {
   /** The size of the header (total bytes and element count) plus the terminator. */
   private static final int FRAME_BYTES = Integer.BYTES + Short.BYTES + 1;
 
-  private static final int MOST_IN_TWO_BYTES = (1 << 14) - 1;
-  private static final int MOST_IN_THREE_BYTES = (1 << 21) - 1;
+  private static final int MAX_TWO_BYTE_BACKLEN = (1 << 14) - 1;
+  private static final int MAX_THREE_BYTE_BACKLEN = (1 << 21) - 1;
 
   private final RdbOutput out = new RdbOutput();
   private long count;
-  private boolean hasDisputedSize;
+  private boolean hasAmbiguousBacklen;
 
   ListpackWriter add(long number) {
     if (number >= 0 && number < 1 << 7) {
       out.u8((int) number);
-      return end(1);
+      return endElement(1);
     }
     if (fits(number, 13)) {
       out.bigEndian(0xC000 | (number & 0x1FFF), 2);
-      return end(2);
+      return endElement(2);
     }
     int bytes = fits(number, 16) ? 2 : fits(number, 24) ? 3 : fits(number, 32) ? 4 : Long.BYTES;
     out.u8(bytes == Long.BYTES ? 0xF4 : 0xEF + bytes).littleEndian(number, bytes);
-    return end(1 + bytes);
+    return endElement(1 + bytes);
   }
 
   private static boolean fits(long number, int bits) {
@@ -45,27 +45,28 @@ final class ListpackWriter {
     int size = text.size();
     if (size < 1 << 6) {
       out.u8(0x80 | size).bytes(text);
-      return end(1 + size);
+      return endElement(1 + size);
     }
     if (size < 1 << 12) {
       out.bigEndian(0xE000 | size, 2).bytes(text);
-      return end(2 + size);
+      return endElement(2 + size);
     }
     out.u8(0xF0).littleEndian(size, Integer.BYTES).bytes(text);
-    return end(5 + size);
+    return endElement(5 + size);
   }
 
   /**
    * Returns whether an element has a size for which Redis 7.0 expects a backlen one byte longer
    * than Redis 8.8 and Valkey 9.1 do. No encoding of such an element suits all of them.
    */
-  boolean hasDisputedSize() {
-    return hasDisputedSize;
+  boolean hasAmbiguousBacklen() {
+    return hasAmbiguousBacklen;
   }
 
-  private ListpackWriter end(int size) {
-    hasDisputedSize |= size == MOST_IN_TWO_BYTES || size == MOST_IN_THREE_BYTES;
-    int bytes = size <= 127 ? 1 : size < MOST_IN_TWO_BYTES ? 2 : size < MOST_IN_THREE_BYTES ? 3 : 4;
+  private ListpackWriter endElement(int size) {
+    hasAmbiguousBacklen |= size == MAX_TWO_BYTE_BACKLEN || size == MAX_THREE_BYTE_BACKLEN;
+    int bytes =
+        size <= 127 ? 1 : size < MAX_TWO_BYTE_BACKLEN ? 2 : size < MAX_THREE_BYTE_BACKLEN ? 3 : 4;
     out.u8(size >> (7 * (bytes - 1)));
     for (int i = bytes - 2; i >= 0; i--) {
       out.u8((size >> (7 * i)) | 0x80);
@@ -76,12 +77,12 @@ final class ListpackWriter {
 
   /** Writes the listpack as one RDB string. */
   void writeTo(RdbOutput target) {
-    int size = out.held().size() + FRAME_BYTES;
+    int size = out.buffered().size() + FRAME_BYTES;
     target
         .number(size)
         .littleEndian(size, Integer.BYTES)
         .littleEndian(Math.min(count, 0xFFFF), Short.BYTES)
-        .bytes(out.held())
+        .bytes(out.buffered())
         .u8(0xFF);
   }
 }

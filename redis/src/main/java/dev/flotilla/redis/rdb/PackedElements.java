@@ -10,12 +10,12 @@ import org.jspecify.annotations.Nullable;
  */
 abstract class PackedElements {
   private static final int END = 0xFF;
-  private static final int UNCOUNTED = 0xFFFF;
+  private static final int UNKNOWN_COUNT = 0xFFFF;
 
   final RdbInput in;
 
   /** The element count from the header, or -1 if the header does not specify one. */
-  long announced = -1;
+  long declaredCount = -1;
 
   /** The value of the current element, if it is encoded as an integer. */
   long number;
@@ -23,7 +23,7 @@ abstract class PackedElements {
   private long count;
 
   private PackedElements(RdbInput outer) {
-    this.in = outer.open();
+    this.in = outer.openString();
   }
 
   static PackedElements listpack(RdbInput in) {
@@ -58,8 +58,8 @@ abstract class PackedElements {
       return true;
     }
     in.skip(in.isAtEnd() ? 0 : 1);
-    if (!in.isAtEnd() || (announced >= 0 && announced != count)) {
-      throw in.damaged("packed elements are not as many as their header says");
+    if (!in.isAtEnd() || (declaredCount >= 0 && declaredCount != count)) {
+      throw in.formatError("packed elements are not as many as their header says");
     }
     return false;
   }
@@ -77,12 +77,13 @@ abstract class PackedElements {
     ByteString text = advance(Byte.MAX_VALUE);
     return text == null
         ? number
-        : Integers.parse(text).orElseThrow(() -> in.damaged("text stands in place of a number"));
+        : Integers.parse(text)
+            .orElseThrow(() -> in.formatError("text stands in place of a number"));
   }
 
   private @Nullable ByteString advance(int maxBytes) {
     if (isAtEnd()) {
-      throw in.damaged("a packed element is missing");
+      throw in.formatError("a packed element is missing");
     }
     count++;
     return read(maxBytes);
@@ -90,17 +91,17 @@ abstract class PackedElements {
 
   final void readSize() {
     if (in.littleEndian(Integer.BYTES) != in.size()) {
-      throw in.damaged("packed elements have another size than their header says");
+      throw in.formatError("packed elements have another size than their header says");
     }
   }
 
   final void readCount() {
-    long said = in.littleEndian(Short.BYTES);
-    announced = said == UNCOUNTED ? -1 : said;
+    long declared = in.littleEndian(Short.BYTES);
+    declaredCount = declared == UNKNOWN_COUNT ? -1 : declared;
   }
 
-  final RdbException unknownForm() {
-    return in.damaged("a packed element has an unknown form");
+  final RdbException unknownEncoding() {
+    return in.formatError("a packed element has an unknown form");
   }
 
   /**
@@ -133,9 +134,9 @@ abstract class PackedElements {
       } else if (first <= 0xF4) {
         number = in.signed(first == 0xF4 ? Long.BYTES : first - 0xEF);
       } else {
-        throw unknownForm();
+        throw unknownEncoding();
       }
-      checkEnd(in.position() - start);
+      checkBacklen(in.position() - start);
       return text;
     }
 
@@ -143,20 +144,20 @@ abstract class PackedElements {
      * Validates an element's backlen, which has seven bits per byte. Older servers write a leading
      * zero byte for certain sizes.
      */
-    private void checkEnd(long size) {
-      long said = in.u8();
-      for (int more = 0; more < Integer.BYTES && said < size; more++) {
-        said = said << 7 | (in.u8() & 0x7F);
+    private void checkBacklen(long size) {
+      long declared = in.u8();
+      for (int more = 0; more < Integer.BYTES && declared < size; more++) {
+        declared = declared << 7 | (in.u8() & 0x7F);
       }
-      if (said != size) {
-        throw in.damaged("a packed element has another size than it says");
+      if (declared != size) {
+        throw in.formatError("a packed element has another size than it says");
       }
     }
   }
 
   /** The encoding used before Redis 7.0. Each element begins with the size of the previous one. */
   private static final class Ziplist extends PackedElements {
-    private static final int LONG_SIZE = 0xFE;
+    private static final int BIG_PREVLEN = 0xFE;
 
     private long previousSize;
 
@@ -170,9 +171,9 @@ abstract class PackedElements {
     @Override
     @Nullable ByteString read(int maxBytes) {
       long start = in.position();
-      int said = in.u8();
-      if ((said == LONG_SIZE ? in.littleEndian(Integer.BYTES) : said) != previousSize) {
-        throw in.damaged("a packed element has another size than the next one says");
+      int declared = in.u8();
+      if ((declared == BIG_PREVLEN ? in.littleEndian(Integer.BYTES) : declared) != previousSize) {
+        throw in.formatError("a packed element has another size than the next one says");
       }
       ByteString text = null;
       if (in.peek() <= 0x80) {
@@ -184,18 +185,18 @@ abstract class PackedElements {
       return text;
     }
 
-    private long readNumber(int form) {
-      return switch (form) {
+    private long readNumber(int encoding) {
+      return switch (encoding) {
         case 0xFE -> in.signed(1);
         case 0xC0 -> in.signed(2);
         case 0xF0 -> in.signed(3);
         case 0xD0 -> in.signed(4);
         case 0xE0 -> in.signed(8);
         default -> {
-          if (form < 0xF1 || form == END) {
-            throw unknownForm();
+          if (encoding < 0xF1 || encoding == END) {
+            throw unknownEncoding();
           }
-          yield form - 0xF1;
+          yield encoding - 0xF1;
         }
       };
     }
@@ -204,14 +205,14 @@ abstract class PackedElements {
   /** A set of fixed-width integers in ascending order. */
   private static final class Intset extends PackedElements {
     private final int width;
-    private boolean hasBegun;
+    private boolean hasPrevious;
 
     Intset(RdbInput outer) {
       super(outer);
       width = (int) in.littleEndian(Integer.BYTES);
-      announced = in.littleEndian(Integer.BYTES);
+      declaredCount = in.littleEndian(Integer.BYTES);
       if (width != Short.BYTES && width != Integer.BYTES && width != Long.BYTES) {
-        throw unknownForm();
+        throw unknownEncoding();
       }
     }
 
@@ -222,12 +223,12 @@ abstract class PackedElements {
 
     @Override
     @Nullable ByteString read(int maxBytes) {
-      long before = number;
+      long previous = number;
       number = in.signed(width);
-      if (hasBegun && number <= before) {
-        throw in.damaged("the numbers of a set do not ascend");
+      if (hasPrevious && number <= previous) {
+        throw in.formatError("the numbers of a set do not ascend");
       }
-      hasBegun = true;
+      hasPrevious = true;
       return null;
     }
   }
@@ -237,20 +238,20 @@ abstract class PackedElements {
    * followed by unused bytes.
    */
   private static final class Zipmap extends PackedElements {
-    private static final int LONG_SIZE = 0xFE;
+    private static final int BIGLEN = 0xFE;
 
     private boolean isValue;
 
     Zipmap(RdbInput outer) {
       super(outer);
       int fields = in.u8();
-      announced = fields < LONG_SIZE ? 2L * fields : -1;
+      declaredCount = fields < BIGLEN ? 2L * fields : -1;
     }
 
     @Override
     ByteString read(int maxBytes) {
       int first = in.u8();
-      long size = first == LONG_SIZE ? in.littleEndian(Integer.BYTES) : first;
+      long size = first == BIGLEN ? in.littleEndian(Integer.BYTES) : first;
       int unused = isValue ? in.u8() : 0;
       isValue = !isValue;
       ByteString text = in.bytes(size, maxBytes);

@@ -11,54 +11,54 @@ final class RdbCodes {
   static final int SET = 2;
 
   /** A sorted set with scores as text. */
-  static final int ZSET_WITH_TEXT = 3;
+  static final int ZSET = 3;
 
   static final int HASH = 4;
 
   /** A sorted set with binary scores. */
-  static final int ZSET = 5;
+  static final int ZSET_2 = 5;
 
-  static final int MODULE = 7;
+  static final int MODULE_2 = 7;
   static final int HASH_ZIPMAP = 9;
   static final int LIST_ZIPLIST = 10;
   static final int SET_INTSET = 11;
   static final int ZSET_ZIPLIST = 12;
   static final int HASH_ZIPLIST = 13;
-  static final int LIST_ZIPLISTS = 14;
-  static final int STREAM = 15;
+  static final int LIST_QUICKLIST = 14;
+  static final int STREAM_LISTPACKS = 15;
   static final int HASH_LISTPACK = 16;
   static final int ZSET_LISTPACK = 17;
-  static final int LIST_LISTPACKS = 18;
+  static final int LIST_QUICKLIST_2 = 18;
 
   /** A stream that also stores its first ID, its largest deleted ID, and entry counters. */
-  static final int STREAM_WITH_COUNTS = 19;
+  static final int STREAM_LISTPACKS_2 = 19;
 
   static final int SET_LISTPACK = 20;
 
   /** A stream that also stores the active time of each consumer. */
-  static final int STREAM_WITH_ACTIVE_TIMES = 21;
+  static final int STREAM_LISTPACKS_3 = 21;
 
   /** A hash with expiring fields, in Valkey's encoding. */
-  static final int HASH_WITH_DEADLINES = 22;
+  static final int HASH_2 = 22;
 
   // The following codes exist in Redis but not in Valkey.
-  static final int HASH_WITH_EXPIRY = 24;
+  static final int HASH_METADATA = 24;
 
-  /** A hash with expiring fields, like {@link #HASH_WITH_EXPIRY}, but encoded as a listpack. */
-  static final int HASH_LISTPACK_WITH_EXPIRY = 25;
+  /** A hash with expiring fields, like {@link #HASH_METADATA}, but encoded as a listpack. */
+  static final int HASH_LISTPACK_EX = 25;
 
   /** A stream that also stores the state of idempotent producers. */
-  static final int STREAM_WITH_PRODUCERS = 26;
+  static final int STREAM_LISTPACKS_4 = 26;
 
   /** A stream that also stores the pending entries released by XNACK. */
-  static final int STREAM_WITH_RETURNS = 27;
+  static final int STREAM_LISTPACKS_5 = 27;
 
   static final int ARRAY = 28;
-  static final int HASH_LISTPACK_OF_TEMPLATE = 30;
-  static final int HASH_OF_TEMPLATE = 32;
+  static final int HASH_TMPL_LP_REF = 30;
+  static final int HASH_TMPL_ARRAY_REF = 32;
 
   /** Defines a list of field names, to which hashes of the two preceding types refer. */
-  static final int TEMPLATE = 242;
+  static final int HASH_TEMPLATE = 242;
 
   // Redis Enterprise writes these two opcodes before a key. Each is followed by one number, which
   // is not part of the data.
@@ -68,18 +68,18 @@ final class RdbCodes {
   /**
    * Module metadata for the next key. Valkey uses this opcode for slots that are being imported.
    */
-  static final int KEY_METADATA = 243;
+  static final int KEY_META = 243;
 
-  static final int SLOT_SIZES = 244;
-  static final int MODULE_DATA = 247;
-  static final int IDLE_TIME = 248;
-  static final int FREQUENCY = 249;
+  static final int SLOT_INFO = 244;
+  static final int MODULE_AUX = 247;
+  static final int IDLE = 248;
+  static final int FREQ = 249;
   static final int AUX = 250;
-  static final int DATABASE_SIZES = 251;
-  static final int EXPIRY_MILLIS = 252;
-  static final int EXPIRY_SECONDS = 253;
-  static final int DATABASE = 254;
-  static final int END = 255;
+  static final int RESIZEDB = 251;
+  static final int EXPIRETIME_MS = 252;
+  static final int EXPIRETIME = 253;
+  static final int SELECTDB = 254;
+  static final int EOF = 255;
 
   private RdbCodes() {}
 }

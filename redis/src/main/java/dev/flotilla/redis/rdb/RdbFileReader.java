@@ -23,16 +23,16 @@ public final class RdbFileReader {
   public static final int HEADER_BYTES = 9;
 
   private static final Pattern HEADER = Pattern.compile("REDIS(00[0-7]\\d)|VALKEY(0[89]\\d)");
-  private static final int FIRST_WITH_CHECKSUM = 5;
+  private static final int FIRST_VERSION_WITH_CHECKSUM = 5;
 
   /**
    * The bytes tolerated after the checksum. {@code redis-cli --rdb -} leaves the 40-digit EOF
    * marker with which a master ends its transfer.
    */
-  private static final Pattern HARMLESS_END = Pattern.compile("(\\p{XDigit}{40})?[\\s\\x00]*");
+  private static final Pattern ALLOWED_TRAILER = Pattern.compile("(\\p{XDigit}{40})?[\\s\\x00]*");
 
   private static final int MAX_AUX_BYTES = 64;
-  private static final int MAX_END_BYTES = 64 << 10;
+  private static final int MAX_TRAILER_BYTES = 64 << 10;
 
   /** A top-level item of an RDB file. */
   public sealed interface Content {}
@@ -90,7 +90,7 @@ public final class RdbFileReader {
     this.in = RdbInput.of(file);
     this.limits = limits;
     this.nowMillis = nowMillis;
-    this.values = begin(text(in.bytes(HEADER_BYTES, HEADER_BYTES)));
+    this.values = beginFile(text(in.bytes(HEADER_BYTES, HEADER_BYTES)));
   }
 
   /** Returns whether the bytes start with the magic string of an RDB file. */
@@ -102,10 +102,10 @@ public final class RdbFileReader {
     return bytes.toString(StandardCharsets.ISO_8859_1);
   }
 
-  private RdbValueReader begin(String start) {
+  private RdbValueReader beginFile(String start) {
     Matcher header = HEADER.matcher(start);
     if (!header.matches()) {
-      throw in.damaged("it does not begin with a version of Redis or Valkey");
+      throw in.formatError("it does not begin with a version of Redis or Valkey");
     }
     version = Integer.parseInt(header.group(header.group(1) == null ? 2 : 1));
     database = 0;
@@ -122,38 +122,38 @@ public final class RdbFileReader {
       long position = in.position();
       int code = in.u8();
       switch (code) {
-        case RdbCodes.END -> {
+        case RdbCodes.EOF -> {
           if (!endFile()) {
             return null;
           }
         }
-        case RdbCodes.DATABASE -> database = in.length();
-        case RdbCodes.EXPIRY_MILLIS -> expiry = OptionalLong.of(in.littleEndian(Long.BYTES));
-        case RdbCodes.EXPIRY_SECONDS -> expiry = OptionalLong.of(1_000 * in.signed(Integer.BYTES));
-        case RdbCodes.FREQUENCY -> in.skip(1);
-        case RdbCodes.IDLE_TIME, RdbCodes.ENTERPRISE_RAM_LRU, RdbCodes.ENTERPRISE_HINT ->
-            skipNumbers(1);
-        case RdbCodes.DATABASE_SIZES -> skipNumbers(2);
-        case RdbCodes.SLOT_SIZES -> {
+        case RdbCodes.SELECTDB -> database = in.length();
+        case RdbCodes.EXPIRETIME_MS -> expiry = OptionalLong.of(in.littleEndian(Long.BYTES));
+        case RdbCodes.EXPIRETIME -> expiry = OptionalLong.of(1_000 * in.signed(Integer.BYTES));
+        case RdbCodes.FREQ -> in.skip(1);
+        case RdbCodes.IDLE, RdbCodes.ENTERPRISE_RAM_LRU, RdbCodes.ENTERPRISE_HINT -> skipNumbers(1);
+        case RdbCodes.RESIZEDB -> skipNumbers(2);
+        case RdbCodes.SLOT_INFO -> {
           skipNumbers(3);
           traits.add(Trait.CLUSTER_SHARD);
         }
         case RdbCodes.AUX -> readAux();
-        case RdbCodes.KEY_METADATA -> {
-          if (version >= RdbPayload.FIRST_OF_VALKEY) {
-            throw in.damaged("it was saved while slots moved to its node, so keys may be missing");
+        case RdbCodes.KEY_META -> {
+          if (version >= RdbPayload.FIRST_VALKEY_VERSION) {
+            throw in.formatError(
+                "it was saved while slots moved to its node, so keys may be missing");
           }
-          ForeignValues.skipMetadata(in);
+          UnsupportedValues.skipMetadata(in);
           traits.add(Trait.KEY_METADATA);
         }
-        case RdbCodes.MODULE_DATA -> {
-          return new ModuleData(ForeignValues.skipOfModule(in));
+        case RdbCodes.MODULE_AUX -> {
+          return new ModuleData(UnsupportedValues.skipModuleValue(in));
         }
-        case RdbPayload.LIBRARY -> {
+        case RdbPayload.OPCODE_FUNCTION2 -> {
           return new Library(in.string(limits.elementBytes()));
         }
         default -> {
-          if (code == RdbCodes.TEMPLATE && version < RdbPayload.FIRST_OF_VALKEY) {
+          if (code == RdbCodes.HASH_TEMPLATE && version < RdbPayload.FIRST_VALKEY_VERSION) {
             values.readTemplate();
             continue;
           }
@@ -211,24 +211,24 @@ public final class RdbFileReader {
   /** Verifies the checksum and any trailing bytes, and returns whether another file follows. */
   private boolean endFile() {
     long computed = in.takeChecksum();
-    long stored = version < FIRST_WITH_CHECKSUM ? 0 : in.littleEndian(Long.BYTES);
+    long stored = version < FIRST_VERSION_WITH_CHECKSUM ? 0 : in.littleEndian(Long.BYTES);
     if (stored != 0 && stored != computed) {
-      throw in.damaged("its checksum is wrong");
+      throw in.formatError("its checksum is wrong");
     }
     lacksChecksum |= stored == 0;
     in.takeChecksum();
-    RdbException surplus =
-        in.damaged("more follows its end, as the later writes do in an append-only file");
+    RdbException trailingDataError =
+        in.formatError("more follows its end, as the later writes do in an append-only file");
     StringBuilder rest = new StringBuilder();
-    while (!in.isAtEnd() && rest.length() <= MAX_END_BYTES) {
+    while (!in.isAtEnd() && rest.length() <= MAX_TRAILER_BYTES) {
       rest.append((char) in.u8());
       if (rest.length() == HEADER_BYTES && HEADER.matcher(rest).matches()) {
-        values = begin(rest.toString());
+        values = beginFile(rest.toString());
         return true;
       }
     }
-    if (!in.isAtEnd() || !HARMLESS_END.matcher(rest).matches()) {
-      throw surplus;
+    if (!in.isAtEnd() || !ALLOWED_TRAILER.matcher(rest).matches()) {
+      throw trailingDataError;
     }
     return false;
   }

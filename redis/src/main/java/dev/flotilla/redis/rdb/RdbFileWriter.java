@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * Redis rejects an incomplete file. Methods may throw {@link UncheckedIOException}.
  */
 public final class RdbFileWriter {
-  private static final int HELD_BYTES = 128 << 10;
+  private static final int BUFFER_BYTES = 128 << 10;
 
   private final RdbOutput out;
   private final RdbDialect dialect;
@@ -25,7 +25,7 @@ public final class RdbFileWriter {
 
   public RdbFileWriter(OutputStream file, RdbDialect dialect) {
     this.dialect = dialect;
-    OutputStream summed =
+    OutputStream checksummed =
         new FilterOutputStream(file) {
           @Override
           public void write(byte[] bytes, int from, int count) throws IOException {
@@ -33,7 +33,7 @@ public final class RdbFileWriter {
             file.write(bytes, from, count);
           }
         };
-    out = new RdbOutput(summed, HELD_BYTES);
+    out = new RdbOutput(checksummed, BUFFER_BYTES);
     // The version is written before it is known whether any hash field expires. That is safe: Redis
     // loads every type that it knows regardless of the version, and rejects a file with an unknown
     // type.
@@ -41,11 +41,11 @@ public final class RdbFileWriter {
         ByteString.copyFromUtf8(
             dialect == RdbDialect.REDIS
                 ? "REDIS00" + RdbPayload.VERSION
-                : "VALKEY0" + RdbPayload.FIRST_OF_VALKEY));
+                : "VALKEY0" + RdbPayload.FIRST_VALKEY_VERSION));
   }
 
-  public void library(ByteString source) {
-    out.u8(RdbPayload.LIBRARY).string(source);
+  public void writeLibrary(ByteString source) {
+    out.u8(RdbPayload.OPCODE_FUNCTION2).string(source);
   }
 
   /**
@@ -54,7 +54,7 @@ public final class RdbFileWriter {
    * @param expiresAtMillis the expiration time, or 0 if the key does not expire
    * @param header the collection's metadata, or null if its type has none
    */
-  public void key(
+  public void writeKey(
       int database,
       ByteString name,
       long expiresAtMillis,
@@ -62,16 +62,16 @@ public final class RdbFileWriter {
       @Nullable CollectionHeader header) {
     if (database != this.database) {
       this.database = database;
-      out.u8(RdbCodes.DATABASE).number(database);
+      out.u8(RdbCodes.SELECTDB).number(database);
     }
     if (expiresAtMillis != 0) {
-      out.u8(RdbCodes.EXPIRY_MILLIS).littleEndian(expiresAtMillis, Long.BYTES);
+      out.u8(RdbCodes.EXPIRETIME_MS).littleEndian(expiresAtMillis, Long.BYTES);
     }
-    value.writeTo(out.u8(value.code(dialect)).string(name), header, dialect);
+    value.writeTo(out.u8(value.typeCode(dialect)).string(name), header, dialect);
   }
 
   public void finish() {
-    out.u8(RdbCodes.END).drain();
-    out.littleEndian(checksum, Long.BYTES).drain();
+    out.u8(RdbCodes.EOF).flush();
+    out.littleEndian(checksum, Long.BYTES).flush();
   }
 }

@@ -13,7 +13,7 @@ import java.util.function.ToLongFunction;
  * own.
  */
 final class RdbGroupReader {
-  private static final int CHUNK = 1_024;
+  private static final int ENTRIES_PER_CHUNK = 1_024;
 
   // The offsets of a pending entry's fields, which are stored as consecutive longs in a chunk.
   private static final int MILLIS = 0;
@@ -21,11 +21,11 @@ final class RdbGroupReader {
   private static final int DELIVERED_AT = 2;
   private static final int DELIVERIES = 3;
   private static final int OWNER = 4;
-  private static final int NUMBERS = 5;
+  private static final int FIELDS_PER_ENTRY = 5;
 
   private final RdbInput in;
-  private final int code;
-  private final ElementOutlet out;
+  private final int rdbType;
+  private final ElementSink out;
   private final List<long[]> chunks = new ArrayList<>();
 
   /**
@@ -34,12 +34,12 @@ final class RdbGroupReader {
    */
   private final List<ByteString> owners = new ArrayList<>();
 
-  private int pending;
-  private long heldBytes;
+  private int pendingCount;
+  private long bufferedBytes;
 
-  RdbGroupReader(RdbInput in, int code, ElementOutlet out) {
+  RdbGroupReader(RdbInput in, int rdbType, ElementSink out) {
     this.in = in;
-    this.code = code;
+    this.rdbType = rdbType;
     this.out = out;
   }
 
@@ -50,26 +50,27 @@ final class RdbGroupReader {
    *     because the oldest encoding does not store the counter
    */
   void read(ToLongFunction<TreeStream.Id> entriesUpTo) {
-    ByteString group = out.string(in);
+    ByteString group = out.readString(in);
     TreeStream.Id lastId = RdbStreamReader.id(in);
-    long entriesRead = code == RdbCodes.STREAM ? entriesUpTo.applyAsLong(lastId) : in.number();
+    long entriesRead =
+        rdbType == RdbCodes.STREAM_LISTPACKS ? entriesUpTo.applyAsLong(lastId) : in.number();
     out.add(new Element.Group(group, lastId, entriesRead));
     readPending();
     for (long left = in.length(); left > 0; left--) {
-      ByteString name = out.string(in);
+      ByteString name = out.readString(in);
       long seen = in.littleEndian(Long.BYTES);
-      long active = code >= RdbCodes.STREAM_WITH_ACTIVE_TIMES ? in.littleEndian(Long.BYTES) : seen;
+      long active = rdbType >= RdbCodes.STREAM_LISTPACKS_3 ? in.littleEndian(Long.BYTES) : seen;
       out.add(new Element.Consumer(group, name, seen, active));
       readOwned(name);
     }
-    if (code >= RdbCodes.STREAM_WITH_RETURNS) {
+    if (rdbType >= RdbCodes.STREAM_LISTPACKS_5) {
       // Entries released by XNACK have no consumer. Redis also reports them with an empty consumer
       // name.
       readOwned(ByteString.EMPTY);
     }
-    for (int i = 0; i < pending && !out.isRefused(); i++) {
+    for (int i = 0; i < pendingCount && !out.isRejected(); i++) {
       if (get(i, OWNER) == 0) {
-        throw in.damaged("a pending entry has no consumer");
+        throw in.formatError("a pending entry has no consumer");
       }
       ByteString owner = owners.get((int) get(i, OWNER) - 1);
       out.add(new Element.Pending(group, id(i), owner, get(i, DELIVERED_AT), get(i, DELIVERIES)));
@@ -81,25 +82,25 @@ final class RdbGroupReader {
       TreeStream.Id id = RdbStreamReader.rawId(in);
       long deliveredAt = in.littleEndian(Long.BYTES);
       long deliveries = in.number();
-      if (!hasRoom(RdbLimits.PENDING_BYTES)) {
+      if (!tryReserve(RdbLimits.PENDING_BYTES)) {
         continue;
       }
-      if (pending > 0 && id.compareTo(id(pending - 1)) <= 0) {
-        throw in.damaged("the ids of pending entries do not ascend");
+      if (pendingCount > 0 && id.compareTo(id(pendingCount - 1)) <= 0) {
+        throw in.formatError("the ids of pending entries do not ascend");
       }
-      if (pending % CHUNK == 0) {
-        chunks.add(new long[NUMBERS * (int) Math.min(left, CHUNK)]);
+      if (pendingCount % ENTRIES_PER_CHUNK == 0) {
+        chunks.add(new long[FIELDS_PER_ENTRY * (int) Math.min(left, ENTRIES_PER_CHUNK)]);
       }
-      set(pending, MILLIS, id.millis());
-      set(pending, SEQUENCE, id.sequence());
-      set(pending, DELIVERED_AT, deliveredAt);
-      set(pending++, DELIVERIES, deliveries);
+      set(pendingCount, MILLIS, id.millis());
+      set(pendingCount, SEQUENCE, id.sequence());
+      set(pendingCount, DELIVERED_AT, deliveredAt);
+      set(pendingCount++, DELIVERIES, deliveries);
     }
   }
 
   private void readOwned(ByteString owner) {
     long count = in.length();
-    if (count == 0 || !hasRoom(owner.size() + RdbLimits.CONSUMER_BYTES)) {
+    if (count == 0 || !tryReserve(owner.size() + RdbLimits.CONSUMER_BYTES)) {
       in.skip(count * RdbStreamReader.ID_BYTES);
       return;
     }
@@ -107,23 +108,23 @@ final class RdbGroupReader {
     for (long i = 0; i < count; i++) {
       int index = indexOf(RdbStreamReader.rawId(in));
       if (index < 0 || get(index, OWNER) != 0) {
-        throw in.damaged("a consumer has an entry that is not pending, or is another's");
+        throw in.formatError("a consumer has an entry that is not pending, or is another's");
       }
       set(index, OWNER, owners.size());
     }
   }
 
-  private boolean hasRoom(int bytes) {
-    heldBytes += bytes;
-    if (heldBytes > out.limits.groupBytes()) {
-      out.refuse(out.limits.tooManyPending());
+  private boolean tryReserve(int bytes) {
+    bufferedBytes += bytes;
+    if (bufferedBytes > out.limits.groupBytes()) {
+      out.reject(out.limits.tooManyPendingMessage());
     }
-    return !out.isRefused();
+    return !out.isRejected();
   }
 
   private int indexOf(TreeStream.Id id) {
     int from = 0;
-    int to = pending;
+    int to = pendingCount;
     while (from < to) {
       int middle = (from + to) >>> 1;
       int order = id(middle).compareTo(id);
@@ -140,11 +141,13 @@ final class RdbGroupReader {
     return new TreeStream.Id(get(index, MILLIS), get(index, SEQUENCE));
   }
 
-  private long get(int index, int number) {
-    return chunks.get(index / CHUNK)[index % CHUNK * NUMBERS + number];
+  private long get(int index, int field) {
+    return chunks
+        .get(index / ENTRIES_PER_CHUNK)[index % ENTRIES_PER_CHUNK * FIELDS_PER_ENTRY + field];
   }
 
-  private void set(int index, int number, long value) {
-    chunks.get(index / CHUNK)[index % CHUNK * NUMBERS + number] = value;
+  private void set(int index, int field, long value) {
+    chunks.get(index / ENTRIES_PER_CHUNK)[index % ENTRIES_PER_CHUNK * FIELDS_PER_ENTRY + field] =
+        value;
   }
 }

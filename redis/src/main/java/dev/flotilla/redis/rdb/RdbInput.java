@@ -35,17 +35,17 @@ public final class RdbInput {
   private final byte[] buffer;
   private int next;
   private int end;
-  private long beforeBuffer;
-  private long expandableBytes = Long.MAX_VALUE;
+  private long bufferOffset;
+  private long decompressionBudget = Long.MAX_VALUE;
   private long checksum;
-  private int summed;
+  private int checksummedUpTo;
 
   private RdbInput(Source source, long size, @Nullable RdbInput outer) {
     this.source = source;
     this.size = size;
     this.outer = outer;
-    int most = outer == null ? FILE_BUFFER_BYTES : STRING_BUFFER_BYTES;
-    this.buffer = new byte[(int) Math.min(size, most)];
+    int maxBufferBytes = outer == null ? FILE_BUFFER_BYTES : STRING_BUFFER_BYTES;
+    this.buffer = new byte[(int) Math.min(size, maxBufferBytes)];
   }
 
   static RdbInput of(InputStream file) {
@@ -55,11 +55,11 @@ public final class RdbInput {
   /**
    * Returns an input that reads the given bytes.
    *
-   * @param expandableBytes the limit on the total decompressed size of all compressed strings
+   * @param decompressionBudget the limit on the total decompressed size of all compressed strings
    */
-  static RdbInput of(ByteString bytes, long expandableBytes) {
+  static RdbInput of(ByteString bytes, long decompressionBudget) {
     RdbInput in = of(bytes, null);
-    in.expandableBytes = expandableBytes;
+    in.decompressionBudget = decompressionBudget;
     return in;
   }
 
@@ -70,7 +70,7 @@ public final class RdbInput {
 
   /** Returns the number of bytes read so far. */
   public long position() {
-    return beforeBuffer + next;
+    return bufferOffset + next;
   }
 
   /** Returns the size of the string or payload, or {@code Long.MAX_VALUE} for a file. */
@@ -83,9 +83,9 @@ public final class RdbInput {
   }
 
   /** Returns an exception that reports a problem at the current offset of the file or payload. */
-  public RdbException damaged(String problem) {
+  public RdbException formatError(String problem) {
     return outer != null
-        ? outer.damaged(problem)
+        ? outer.formatError(problem)
         : new RdbException(String.format(Locale.ROOT, "%s, at byte %,d", problem, position()));
   }
 
@@ -125,7 +125,7 @@ public final class RdbInput {
       case 1 -> (first & 0x3F) << Byte.SIZE | u8();
       default -> {
         if (first != 0x80 && first != 0x81) {
-          throw damaged("a length has an unknown form");
+          throw formatError("a length has an unknown form");
         }
         yield bigEndian(first == 0x80 ? Integer.BYTES : Long.BYTES);
       }
@@ -137,12 +137,12 @@ public final class RdbInput {
    * for each.
    */
   long length() {
-    return available(number());
+    return checkLength(number());
   }
 
-  private long available(long length) {
+  private long checkLength(long length) {
     if (length < 0 || length > Math.min(MAX_LENGTH, size - position())) {
-      throw damaged("a length of " + Long.toUnsignedString(length) + " passes the end");
+      throw formatError("a length of " + Long.toUnsignedString(length) + " passes the end");
     }
     return length;
   }
@@ -162,40 +162,40 @@ public final class RdbInput {
       next++;
       return Integers.format(signed(1 << (first & 3)));
     }
-    RdbInput expanded = open();
-    return expanded.bytes(expanded.size, maxBytes);
+    RdbInput decompressed = openString();
+    return decompressed.bytes(decompressed.size, maxBytes);
   }
 
   /**
    * Opens the next string as a nested input, which must be read to its end before this input is
    * used again.
    */
-  RdbInput open() {
+  RdbInput openString() {
     int first = peek();
     if (first < 0xC0) {
-      return new RdbInput(this::take, length(), this);
+      return new RdbInput(this::readInto, length(), this);
     }
     if (first < 0xC3) {
       return of(string(0), this);
     }
     if (u8() != 0xC3) {
-      throw damaged("a string has an unknown form");
+      throw formatError("a string has an unknown form");
     }
     long compressed = length();
-    long expanded = number();
-    if (expanded <= 0 || expanded > compressed * LzfSource.MAX_RATIO) {
-      throw damaged("a compressed string cannot have the length that it says");
+    long decompressed = number();
+    if (decompressed <= 0 || decompressed > compressed * LzfSource.MAX_RATIO) {
+      throw formatError("a compressed string cannot have the length that it says");
     }
-    if (expanded > expandableBytes) {
-      throw damaged("the compressed strings are too large");
+    if (decompressed > decompressionBudget) {
+      throw formatError("the compressed strings are too large");
     }
-    expandableBytes -= expanded;
-    return new RdbInput(new LzfSource(this, compressed, expanded), expanded, this);
+    decompressionBudget -= decompressed;
+    return new RdbInput(new LzfSource(this, compressed, decompressed), decompressed, this);
   }
 
   /** Reads {@code count} raw bytes, and returns at most the first {@code maxBytes + 1} of them. */
   ByteString bytes(long count, int maxBytes) {
-    byte[] kept = new byte[(int) Math.min(available(count), maxBytes + 1L)];
+    byte[] kept = new byte[(int) Math.min(checkLength(count), maxBytes + 1L)];
     for (int done = 0; done < kept.length; ) {
       requireMore();
       int step = Math.min(kept.length - done, end - next);
@@ -218,13 +218,13 @@ public final class RdbInput {
 
   /** Returns the CRC-64 of the bytes read since the previous call. */
   long takeChecksum() {
-    long taken = Crc64.update(checksum, buffer, summed, next);
+    long taken = Crc64.update(checksum, buffer, checksummedUpTo, next);
     checksum = 0;
-    summed = next;
+    checksummedUpTo = next;
     return taken;
   }
 
-  private int take(byte[] into, int wanted) {
+  private int readInto(byte[] into, int wanted) {
     requireMore();
     int count = Math.min(wanted, end - next);
     System.arraycopy(buffer, next, into, 0, count);
@@ -234,25 +234,25 @@ public final class RdbInput {
 
   private void requireMore() {
     if (isAtEnd()) {
-      throw damaged(outer == null ? "it is cut off" : "packed elements are cut off");
+      throw formatError(outer == null ? "it is cut off" : "packed elements are cut off");
     }
   }
 
   private boolean fill() {
     if (outer == null) {
-      checksum = Crc64.update(checksum, buffer, summed, end);
+      checksum = Crc64.update(checksum, buffer, checksummedUpTo, end);
     }
-    beforeBuffer += end;
-    summed = 0;
+    bufferOffset += end;
+    checksummedUpTo = 0;
     next = 0;
     end = 0;
-    int wanted = (int) Math.min(buffer.length, size - beforeBuffer);
+    int wanted = (int) Math.min(buffer.length, size - bufferOffset);
     try {
       end = wanted == 0 ? 0 : Math.max(0, source.read(buffer, wanted));
     } catch (EOFException e) {
-      throw damaged("it is cut off");
+      throw formatError("it is cut off");
     } catch (IOException e) {
-      throw damaged("it cannot be read (" + e.getMessage() + ")");
+      throw formatError("it cannot be read (" + e.getMessage() + ")");
     }
     return end > 0;
   }

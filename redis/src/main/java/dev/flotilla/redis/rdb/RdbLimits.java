@@ -17,11 +17,11 @@ public record RdbLimits(int elementBytes, long groupBytes) {
   /** The bytes that a consumer counts towards {@link #groupBytes}, in addition to its name. */
   static final int CONSUMER_BYTES = 256;
 
-  String tooLarge() {
+  String tooLargeMessage() {
     return String.format(Locale.ROOT, "it has a value of more than %,d bytes", elementBytes);
   }
 
-  String tooManyPending() {
+  String tooManyPendingMessage() {
     return String.format(
         Locale.ROOT,
         "a consumer group has more than %,d pending entries, or too many consumers",

@@ -21,7 +21,7 @@ public final class RdbOutput {
   private static final int CHUNK_BYTES = 1 << 20;
 
   private final @Nullable OutputStream sink;
-  private final int heldBytes;
+  private final int bufferLimit;
   private byte[] buffer = new byte[64];
   private int used;
   private ByteString chunks = ByteString.EMPTY;
@@ -37,13 +37,13 @@ public final class RdbOutput {
    * @param sink receives the bytes whenever the buffer is full. If the sink fails, the writing
    *     method throws {@link UncheckedIOException}.
    */
-  RdbOutput(@Nullable OutputStream sink, int heldBytes) {
+  RdbOutput(@Nullable OutputStream sink, int bufferLimit) {
     this.sink = sink;
-    this.heldBytes = heldBytes;
+    this.bufferLimit = bufferLimit;
   }
 
   public RdbOutput u8(int value) {
-    makeRoom(1);
+    ensureCapacity(1);
     buffer[used++] = (byte) value;
     return this;
   }
@@ -80,17 +80,17 @@ public final class RdbOutput {
     if (number != (int) number) {
       return number(text.size()).bytes(text);
     }
-    int form = number == (byte) number ? 0 : number == (short) number ? 1 : 2;
-    return u8(0xC0 | form).littleEndian(number, 1 << form);
+    int encoding = number == (byte) number ? 0 : number == (short) number ? 1 : 2;
+    return u8(0xC0 | encoding).littleEndian(number, 1 << encoding);
   }
 
   RdbOutput bytes(ByteString bytes) {
     if (sink == null && bytes.size() >= CHUNK_BYTES) {
-      drain();
+      flush();
       chunks = chunks.concat(bytes);
       return this;
     }
-    makeRoom(bytes.size());
+    ensureCapacity(bytes.size());
     bytes.copyTo(buffer, used);
     used += bytes.size();
     return this;
@@ -100,7 +100,7 @@ public final class RdbOutput {
    * Returns the bytes that have not been flushed to a sink. The result is valid until the next
    * write.
    */
-  ByteString held() {
+  ByteString buffered() {
     return chunks.concat(UnsafeByteOperations.unsafeWrap(buffer, 0, used));
   }
 
@@ -115,7 +115,7 @@ public final class RdbOutput {
   }
 
   /** Flushes the buffer to the sink, or to a new chunk if there is no sink. */
-  void drain() {
+  void flush() {
     try {
       if (sink == null) {
         chunks = chunks.concat(ByteString.copyFrom(buffer, 0, used));
@@ -128,9 +128,9 @@ public final class RdbOutput {
     used = 0;
   }
 
-  private void makeRoom(int bytes) {
-    if (bytes > buffer.length - used && used >= heldBytes / 2) {
-      drain();
+  private void ensureCapacity(int bytes) {
+    if (bytes > buffer.length - used && used >= bufferLimit / 2) {
+      flush();
     }
     if (bytes > buffer.length - used) {
       buffer = Arrays.copyOf(buffer, Math.max(used + bytes, 2 * buffer.length));

@@ -13,21 +13,21 @@ public final class RdbPayload {
   static final int VERSION = 10;
 
   /** The RDB version of Redis 7.4, the first that supports expiring hash fields. */
-  static final int VERSION_WITH_DEADLINES = 12;
+  static final int VERSION_WITH_FIELD_EXPIRY = 12;
 
   /**
    * The first Valkey-specific RDB version. From this version on, some of Redis's newer type codes
    * and opcodes have different meanings.
    */
-  static final int FIRST_OF_VALKEY = 80;
+  static final int FIRST_VALKEY_VERSION = 80;
 
   /** The opcode that precedes the source of a function library, in both files and payloads. */
-  public static final int LIBRARY = 245;
+  public static final int OPCODE_FUNCTION2 = 245;
 
-  private static final int LAST_VERSION = 98;
+  private static final int MAX_VERSION = 98;
   private static final int VERSION_BYTES = 2;
   private static final int FOOTER_BYTES = VERSION_BYTES + Long.BYTES;
-  private static final long MAX_EXPANDED_BYTES = 32 << 20;
+  private static final long MAX_DECOMPRESSED_BYTES = 32 << 20;
 
   private final int version;
   private final ByteString body;
@@ -45,14 +45,14 @@ public final class RdbPayload {
     RdbOutput out = new RdbOutput();
     body.accept(out);
     out.littleEndian(version, VERSION_BYTES);
-    return out.littleEndian(out.checksum(), Long.BYTES).held();
+    return out.littleEndian(out.checksum(), Long.BYTES).buffered();
   }
 
   /**
    * Parses a payload, or returns an empty result if its version or checksum is invalid. Newer
    * versions are accepted, because they only add type codes, and the reader rejects unknown codes.
    */
-  public static Optional<RdbPayload> check(ByteString payload) {
+  public static Optional<RdbPayload> parse(ByteString payload) {
     if (payload.size() < FOOTER_BYTES) {
       return Optional.empty();
     }
@@ -60,7 +60,7 @@ public final class RdbPayload {
     int bodyBytes = payload.size() - FOOTER_BYTES;
     in.skip(bodyBytes);
     int version = (int) in.littleEndian(VERSION_BYTES);
-    return version <= LAST_VERSION && in.takeChecksum() == in.littleEndian(Long.BYTES)
+    return version <= MAX_VERSION && in.takeChecksum() == in.littleEndian(Long.BYTES)
         ? Optional.of(new RdbPayload(version, payload.substring(0, bodyBytes)))
         : Optional.empty();
   }
@@ -71,7 +71,7 @@ public final class RdbPayload {
 
   /** Returns an input that reads the body. */
   public RdbInput body() {
-    return RdbInput.of(body, MAX_EXPANDED_BYTES);
+    return RdbInput.of(body, MAX_DECOMPRESSED_BYTES);
   }
 
   /**

@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
  * Large contents spill to a temporary file. Methods may throw {@link UncheckedIOException}.
  */
 final class RdbSpool implements AutoCloseable {
-  private static final int HELD_BYTES = 4 << 20;
-  private static final int STEP_BYTES = 256 << 10;
+  private static final int SPILL_THRESHOLD_BYTES = 4 << 20;
+  private static final int COPY_BUFFER_BYTES = 256 << 10;
 
   final RdbOutput out;
   private @Nullable SeekableByteChannel file;
@@ -24,20 +24,23 @@ final class RdbSpool implements AutoCloseable {
   /**
    * Creates an empty spool.
    *
-   * @param files opens an empty file that is deleted on close, or is null to keep everything in
+   * @param tempFiles opens an empty file that is deleted on close, or is null to keep everything in
    *     memory
    */
-  RdbSpool(@Nullable Supplier<SeekableByteChannel> files) {
-    out = files == null ? new RdbOutput() : new RdbOutput(new Overflow(files), HELD_BYTES);
+  RdbSpool(@Nullable Supplier<SeekableByteChannel> tempFiles) {
+    out =
+        tempFiles == null
+            ? new RdbOutput()
+            : new RdbOutput(new SpillStream(tempFiles), SPILL_THRESHOLD_BYTES);
   }
 
   /** Returns an input that reads the spool from its start. Nothing may be written afterwards. */
   RdbInput read() {
     if (file == null) {
-      return RdbInput.of(out.held(), 0);
+      return RdbInput.of(out.buffered(), 0);
     }
     try {
-      out.drain();
+      out.flush();
       return RdbInput.of(Channels.newInputStream(file.position(0)));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -48,14 +51,15 @@ final class RdbSpool implements AutoCloseable {
     if (file != null) {
       try {
         file.position(0);
-        for (ByteBuffer step = ByteBuffer.allocate(STEP_BYTES); file.read(step.clear()) > 0; ) {
-          target.bytes(UnsafeByteOperations.unsafeWrap(step.array(), 0, step.position()));
+        for (ByteBuffer chunk = ByteBuffer.allocate(COPY_BUFFER_BYTES);
+            file.read(chunk.clear()) > 0; ) {
+          target.bytes(UnsafeByteOperations.unsafeWrap(chunk.array(), 0, chunk.position()));
         }
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }
     }
-    target.bytes(out.held());
+    target.bytes(out.buffered());
   }
 
   @Override
@@ -69,11 +73,11 @@ final class RdbSpool implements AutoCloseable {
     }
   }
 
-  private final class Overflow extends OutputStream {
-    private final Supplier<SeekableByteChannel> files;
+  private final class SpillStream extends OutputStream {
+    private final Supplier<SeekableByteChannel> tempFiles;
 
-    Overflow(Supplier<SeekableByteChannel> files) {
-      this.files = files;
+    SpillStream(Supplier<SeekableByteChannel> tempFiles) {
+      this.tempFiles = tempFiles;
     }
 
     @Override
@@ -83,10 +87,10 @@ final class RdbSpool implements AutoCloseable {
 
     @Override
     public void write(byte[] bytes, int from, int count) throws IOException {
-      SeekableByteChannel open = file == null ? files.get() : file;
-      file = open;
+      SeekableByteChannel channel = file == null ? tempFiles.get() : file;
+      file = channel;
       for (ByteBuffer rest = ByteBuffer.wrap(bytes, from, count); rest.hasRemaining(); ) {
-        open.write(rest);
+        channel.write(rest);
       }
     }
   }

@@ -18,22 +18,22 @@ import java.util.List;
  */
 final class RdbStreamReader {
   static final int ID_BYTES = 2 * Long.BYTES;
-  static final int SHARES_NAMES = 2;
-  private static final int DELETED = 1;
+  static final int FLAG_SAMEFIELDS = 2;
+  private static final int FLAG_DELETED = 1;
 
   private final RdbInput in;
-  private final int code;
-  private final ElementOutlet out;
+  private final int rdbType;
+  private final ElementSink out;
   private TreeStream.Id first = TreeStream.Id.MIN;
   private TreeStream.Id last = TreeStream.Id.MIN;
   private long length;
 
   /** The size so far of the master entry or stream entry that is being read. */
-  private long heldBytes;
+  private long entryBytes;
 
-  RdbStreamReader(RdbInput in, int code, ElementOutlet out) {
+  RdbStreamReader(RdbInput in, int rdbType, ElementSink out) {
     this.in = in;
-    this.code = code;
+    this.rdbType = rdbType;
     this.out = out;
   }
 
@@ -46,9 +46,9 @@ final class RdbStreamReader {
     require(header.lastId().compareTo(last) >= 0, "a stream's last id is below an entry");
     require(header.entriesAdded() >= 0, "a stream has counted too many entries");
     for (long left = in.length(); left > 0; left--) {
-      new RdbGroupReader(in, code, out).read(id -> header.entriesUpTo(id, length, first));
+      new RdbGroupReader(in, rdbType, out).read(id -> header.entriesUpTo(id, length, first));
     }
-    if (code >= RdbCodes.STREAM_WITH_PRODUCERS) {
+    if (rdbType >= RdbCodes.STREAM_LISTPACKS_4) {
       skipProducers();
     }
     return header;
@@ -64,7 +64,7 @@ final class RdbStreamReader {
 
   private StreamHeader readHeader() {
     TreeStream.Id lastId = id(in);
-    if (code == RdbCodes.STREAM) {
+    if (rdbType == RdbCodes.STREAM_LISTPACKS) {
       return new StreamHeader(lastId, length, TreeStream.Id.MIN);
     }
     id(in); // skips the ID of the first entry
@@ -73,24 +73,24 @@ final class RdbStreamReader {
   }
 
   private void readNode() {
-    RdbInput key = in.open();
+    RdbInput key = in.openString();
     require(key.size() == ID_BYTES, "a node of a stream has no id");
-    TreeStream.Id base = rawId(key);
+    TreeStream.Id masterId = rawId(key);
     PackedElements node = PackedElements.listpack(in);
     long lengthAfter = length + node.nextNumber();
     node.nextNumber(); // Ignore the count of deleted entries, which some Redis releases got wrong.
     long nameCount = node.nextNumber();
     List<ByteString> names = new ArrayList<>();
-    heldBytes = 0;
+    entryBytes = 0;
     for (long i = 0; i < nameCount; i++) {
       ByteString name = node.next(out.limits.elementBytes());
-      if (hasRoom(name)) {
+      if (tryReserve(name)) {
         names.add(name);
       }
     }
     require(node.nextNumber() == 0, "the names of a stream's fields do not end");
     while (node.hasNext()) {
-      readEntry(node, base, nameCount, names);
+      readEntry(node, masterId, nameCount, names);
     }
     require(length == lengthAfter, "a node of a stream has another length than it says");
   }
@@ -102,33 +102,36 @@ final class RdbStreamReader {
    *     size limit
    */
   private void readEntry(
-      PackedElements node, TreeStream.Id base, long nameCount, List<ByteString> names) {
+      PackedElements node, TreeStream.Id masterId, long nameCount, List<ByteString> names) {
     long flags = node.nextNumber();
     TreeStream.Id id =
-        new TreeStream.Id(base.millis() + node.nextNumber(), base.sequence() + node.nextNumber());
-    boolean sharesNames = (flags & SHARES_NAMES) != 0;
-    long count = sharesNames ? nameCount : node.nextNumber();
+        new TreeStream.Id(
+            masterId.millis() + node.nextNumber(), masterId.sequence() + node.nextNumber());
+    boolean sameFields = (flags & FLAG_SAMEFIELDS) != 0;
+    long count = sameFields ? nameCount : node.nextNumber();
     require(count > 0, "an entry of a stream has no fields");
-    int most = out.limits.elementBytes();
+    int maxBytes = out.limits.elementBytes();
     List<Element.Field> fields = new ArrayList<>();
-    heldBytes = sharesNames && names.size() < nameCount ? Integer.MAX_VALUE : 0;
+    entryBytes = sameFields && names.size() < nameCount ? Integer.MAX_VALUE : 0;
     for (long i = 0; i < count; i++) {
       ByteString name =
-          !sharesNames ? node.next(most) : i < names.size() ? names.get((int) i) : ByteString.EMPTY;
-      Element.Field field = new Element.Field(name, node.next(most));
-      if (hasRoom(field.name()) && hasRoom(field.value())) {
+          !sameFields
+              ? node.next(maxBytes)
+              : i < names.size() ? names.get((int) i) : ByteString.EMPTY;
+      Element.Field field = new Element.Field(name, node.next(maxBytes));
+      if (tryReserve(field.name()) && tryReserve(field.value())) {
         fields.add(field);
       }
     }
     node.nextNumber(); // skips lp-count, which only backward traversal needs
-    if ((flags & DELETED) != 0) {
+    if ((flags & FLAG_DELETED) != 0) {
       return;
     }
     require(id.compareTo(last) > 0, "the ids of a stream do not ascend");
     first = length++ == 0 ? id : first;
     last = id;
     if (fields.size() < count) {
-      out.refuse(out.limits.tooLarge());
+      out.reject(out.limits.tooLargeMessage());
     }
     out.add(new Element.Entry(id, fields));
   }
@@ -137,10 +140,10 @@ final class RdbStreamReader {
    * Adds a string to the current entry's size, and returns whether the entry is still within the
    * limit. Even an empty string has a cost.
    */
-  private boolean hasRoom(ByteString text) {
-    int most = out.limits.elementBytes();
-    heldBytes += text.size() > most ? Integer.MAX_VALUE : Math.max(text.size(), Long.BYTES);
-    return heldBytes <= (long) most + StoredCollection.ENTRY_EXTRA_BYTES;
+  private boolean tryReserve(ByteString text) {
+    int maxBytes = out.limits.elementBytes();
+    entryBytes += text.size() > maxBytes ? Integer.MAX_VALUE : Math.max(text.size(), Long.BYTES);
+    return entryBytes <= (long) maxBytes + StoredCollection.ENTRY_EXTRA_BYTES;
   }
 
   /**
@@ -161,9 +164,9 @@ final class RdbStreamReader {
     in.number();
   }
 
-  private void require(boolean holds, String problem) {
-    if (!holds) {
-      throw in.damaged(problem);
+  private void require(boolean condition, String problem) {
+    if (!condition) {
+      throw in.formatError(problem);
     }
   }
 }

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 final class RdbStreamWriter implements AutoCloseable {
   private static final int NODE_BYTES = 4 << 10;
 
-  private static final class Owner {
+  private static final class ConsumerState {
     final RdbOutput ids = new RdbOutput();
     long seenAtMillis;
     long count;
@@ -37,20 +37,21 @@ final class RdbStreamWriter implements AutoCloseable {
   private TreeStream.Id first = TreeStream.Id.MIN;
   private long groupCount;
   private boolean isTooLarge;
-  private boolean hasDisputedSize;
+  private boolean hasAmbiguousBacklen;
 
   // The state of the current consumer group.
-  private final Map<ByteString, Owner> owners = new LinkedHashMap<>();
-  private final @Nullable Supplier<SeekableByteChannel> files;
+  private final Map<ByteString, ConsumerState> owners = new LinkedHashMap<>();
+  private final @Nullable Supplier<SeekableByteChannel> tempFiles;
   private @Nullable RdbSpool pending;
   private long pendingCount;
-  private long heldBytes;
+  private long bufferedBytes;
 
-  RdbStreamWriter(RdbSpool nodes, RdbLimits limits, @Nullable Supplier<SeekableByteChannel> files) {
+  RdbStreamWriter(
+      RdbSpool nodes, RdbLimits limits, @Nullable Supplier<SeekableByteChannel> tempFiles) {
     this.nodes = nodes;
-    this.groups = new RdbSpool(files);
+    this.groups = new RdbSpool(tempFiles);
     this.limits = limits;
-    this.files = files;
+    this.tempFiles = tempFiles;
   }
 
   void add(Element.Entry entry) {
@@ -66,28 +67,30 @@ final class RdbStreamWriter implements AutoCloseable {
     if (node.isEmpty()) {
       return;
     }
-    TreeStream.Id base = node.getFirst().id();
-    List<ByteString> shared = names(node.getFirst());
+    TreeStream.Id masterId = node.getFirst().id();
+    List<ByteString> masterFields = names(node.getFirst());
     ListpackWriter packed = new ListpackWriter();
-    packed.add(node.size()).add(0).add(shared.size());
-    shared.forEach(packed::add);
+    packed.add(node.size()).add(0).add(masterFields.size());
+    masterFields.forEach(packed::add);
     packed.add(0);
     for (Element.Entry entry : node) {
-      boolean shares = names(entry).equals(shared);
+      boolean sameFields = names(entry).equals(masterFields);
       int fields = entry.fields().size();
-      packed.add(shares ? RdbStreamReader.SHARES_NAMES : 0);
-      packed.add(entry.id().millis() - base.millis()).add(entry.id().sequence() - base.sequence());
-      if (!shares) {
+      packed.add(sameFields ? RdbStreamReader.FLAG_SAMEFIELDS : 0);
+      packed
+          .add(entry.id().millis() - masterId.millis())
+          .add(entry.id().sequence() - masterId.sequence());
+      if (!sameFields) {
         packed.add(fields);
       }
       for (Element.Field field : entry.fields()) {
-        (shares ? packed : packed.add(field.name())).add(field.value());
+        (sameFields ? packed : packed.add(field.name())).add(field.value());
       }
       // The lp-count: the number of preceding listpack elements that belong to this entry.
-      packed.add(shares ? 3L + fields : 4 + 2L * fields);
+      packed.add(sameFields ? 3L + fields : 4 + 2L * fields);
     }
-    packed.writeTo(rawId(nodes.out.number(RdbStreamReader.ID_BYTES), base));
-    hasDisputedSize |= packed.hasDisputedSize();
+    packed.writeTo(writeRawId(nodes.out.number(RdbStreamReader.ID_BYTES), masterId));
+    hasAmbiguousBacklen |= packed.hasAmbiguousBacklen();
     nodeCount++;
     node.clear();
     nodeBytes = 0;
@@ -97,8 +100,8 @@ final class RdbStreamWriter implements AutoCloseable {
     return entry.fields().stream().map(Element.Field::name).toList();
   }
 
-  void add(Element.OfGroup element) {
-    isTooLarge |= heldBytes > limits.groupBytes();
+  void add(Element.GroupElement element) {
+    isTooLarge |= bufferedBytes > limits.groupBytes();
     if (isTooLarge) {
       return;
     }
@@ -106,30 +109,30 @@ final class RdbStreamWriter implements AutoCloseable {
       case Element.Group group -> {
         endGroup();
         groupCount++;
-        id(groups.out.string(group.group()), group.lastId()).number(group.entriesRead());
-        pending = new RdbSpool(files);
+        writeId(groups.out.string(group.group()), group.lastId()).number(group.entriesRead());
+        pending = new RdbSpool(tempFiles);
       }
       case Element.Consumer consumer -> owner(consumer.name(), consumer.seenAtMillis());
       case Element.Pending entry -> {
-        rawId(Objects.requireNonNull(pending).out, entry.id())
+        writeRawId(Objects.requireNonNull(pending).out, entry.id())
             .littleEndian(entry.deliveredAtMillis(), Long.BYTES)
             .number(entry.deliveries());
-        Owner owner = owner(entry.consumer(), entry.deliveredAtMillis());
-        rawId(owner.ids, entry.id());
+        ConsumerState owner = owner(entry.consumer(), entry.deliveredAtMillis());
+        writeRawId(owner.ids, entry.id());
         owner.count++;
         pendingCount++;
-        heldBytes += RdbLimits.PENDING_BYTES;
+        bufferedBytes += RdbLimits.PENDING_BYTES;
       }
     }
   }
 
-  private Owner owner(ByteString name, long seenAtMillis) {
-    Owner owner = owners.get(name);
+  private ConsumerState owner(ByteString name, long seenAtMillis) {
+    ConsumerState owner = owners.get(name);
     if (owner == null) {
-      owner = new Owner();
+      owner = new ConsumerState();
       owner.seenAtMillis = seenAtMillis;
       owners.put(name, owner);
-      heldBytes += name.size() + RdbLimits.CONSUMER_BYTES;
+      bufferedBytes += name.size() + RdbLimits.CONSUMER_BYTES;
     }
     return owner;
   }
@@ -146,39 +149,39 @@ final class RdbStreamWriter implements AutoCloseable {
         out.string(name)
             .littleEndian(owner.seenAtMillis, Long.BYTES)
             .number(owner.count)
-            .bytes(owner.ids.held()));
+            .bytes(owner.ids.buffered()));
     pending = null;
     owners.clear();
     pendingCount = 0;
-    heldBytes = 0;
+    bufferedBytes = 0;
   }
 
   /**
    * Returns whether a listpack element has a size whose trailing length field (backlen) is encoded
    * differently by different Redis releases.
    */
-  boolean hasDisputedSize() {
-    return hasDisputedSize;
+  boolean hasAmbiguousBacklen() {
+    return hasAmbiguousBacklen;
   }
 
-  @Nullable String problem() {
-    return isTooLarge ? limits.tooManyPending() : null;
+  @Nullable String rejectionReason() {
+    return isTooLarge ? limits.tooManyPendingMessage() : null;
   }
 
   void writeTo(RdbOutput out, StreamHeader header) {
     endNode();
     endGroup();
     nodes.copyTo(out.number(nodeCount));
-    id(out.number(length), header.lastId());
-    id(id(out, first), header.maxDeletedId()).number(header.entriesAdded());
+    writeId(out.number(length), header.lastId());
+    writeId(writeId(out, first), header.maxDeletedId()).number(header.entriesAdded());
     groups.copyTo(out.number(groupCount));
   }
 
-  private static RdbOutput id(RdbOutput out, TreeStream.Id id) {
+  private static RdbOutput writeId(RdbOutput out, TreeStream.Id id) {
     return out.number(id.millis()).number(id.sequence());
   }
 
-  private static RdbOutput rawId(RdbOutput out, TreeStream.Id id) {
+  private static RdbOutput writeRawId(RdbOutput out, TreeStream.Id id) {
     return out.bigEndian(id.millis(), Long.BYTES).bigEndian(id.sequence(), Long.BYTES);
   }
 

@@ -9,14 +9,14 @@ import org.jspecify.annotations.Nullable;
  *
  * @param elements the number of elements passed to the consumer
  * @param header the collection's metadata, or null if its type has none
- * @param problem the reason why the value cannot be stored, in which case the consumer received
- *     only some elements; otherwise null
+ * @param rejectionReason the reason why the value cannot be stored, in which case the consumer
+ *     received only some elements; otherwise null
  * @param hasExpiredFields whether expired hash fields were skipped
  */
 public record RdbValue(
     long elements,
     @Nullable CollectionHeader header,
-    @Nullable String problem,
+    @Nullable String rejectionReason,
     boolean hasExpiredFields) {
   /** Returns whether the value has no content, in which case Redis does not create its key. */
   public boolean isEmpty() {

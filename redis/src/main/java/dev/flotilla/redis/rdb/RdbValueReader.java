@@ -19,11 +19,11 @@ import java.util.function.Supplier;
 final class RdbValueReader {
   private static final int MAX_SCORE_BYTES = 512;
   private static final long MAX_TEMPLATE_BYTES = 32 << 20;
-  private static final int TEMPLATE_NAME_BYTES = 64;
+  private static final int TEMPLATE_NAME_OVERHEAD_BYTES = 64;
 
   // The container types of a quicklist node: a single element, or a listpack.
-  private static final int ONE_ELEMENT = 1;
-  private static final int PACKED = 2;
+  private static final int CONTAINER_PLAIN = 1;
+  private static final int CONTAINER_PACKED = 2;
 
   private final RdbInput in;
   private final boolean isValkey;
@@ -42,7 +42,7 @@ final class RdbValueReader {
    */
   RdbValueReader(RdbInput in, int version, RdbLimits limits, long nowMillis) {
     this.in = in;
-    this.isValkey = version >= RdbPayload.FIRST_OF_VALKEY;
+    this.isValkey = version >= RdbPayload.FIRST_VALKEY_VERSION;
     this.limits = limits;
     this.nowMillis = nowMillis;
   }
@@ -52,114 +52,126 @@ final class RdbValueReader {
    * that can only be skipped.
    */
   KeyType typeOf(int code) {
-    if (isValkey ? code > RdbCodes.HASH_WITH_DEADLINES : code == RdbCodes.HASH_WITH_DEADLINES) {
-      throw unknown(code);
+    if (isValkey ? code > RdbCodes.HASH_2 : code == RdbCodes.HASH_2) {
+      throw unknownType(code);
     }
     return switch (code) {
       case RdbCodes.STRING -> KeyType.STRING;
-      case RdbCodes.LIST, RdbCodes.LIST_ZIPLIST, RdbCodes.LIST_ZIPLISTS, RdbCodes.LIST_LISTPACKS ->
+      case RdbCodes.LIST,
+          RdbCodes.LIST_ZIPLIST,
+          RdbCodes.LIST_QUICKLIST,
+          RdbCodes.LIST_QUICKLIST_2 ->
           KeyType.LIST;
       case RdbCodes.SET, RdbCodes.SET_INTSET, RdbCodes.SET_LISTPACK -> KeyType.SET;
-      case RdbCodes.ZSET, RdbCodes.ZSET_WITH_TEXT, RdbCodes.ZSET_ZIPLIST, RdbCodes.ZSET_LISTPACK ->
+      case RdbCodes.ZSET_2, RdbCodes.ZSET, RdbCodes.ZSET_ZIPLIST, RdbCodes.ZSET_LISTPACK ->
           KeyType.ZSET;
       case RdbCodes.HASH,
           RdbCodes.HASH_ZIPMAP,
           RdbCodes.HASH_ZIPLIST,
           RdbCodes.HASH_LISTPACK,
-          RdbCodes.HASH_WITH_DEADLINES,
-          RdbCodes.HASH_WITH_EXPIRY,
-          RdbCodes.HASH_LISTPACK_WITH_EXPIRY,
-          RdbCodes.HASH_OF_TEMPLATE,
-          RdbCodes.HASH_LISTPACK_OF_TEMPLATE ->
+          RdbCodes.HASH_2,
+          RdbCodes.HASH_METADATA,
+          RdbCodes.HASH_LISTPACK_EX,
+          RdbCodes.HASH_TMPL_ARRAY_REF,
+          RdbCodes.HASH_TMPL_LP_REF ->
           KeyType.HASH;
-      case RdbCodes.STREAM,
-          RdbCodes.STREAM_WITH_COUNTS,
-          RdbCodes.STREAM_WITH_ACTIVE_TIMES,
-          RdbCodes.STREAM_WITH_PRODUCERS,
-          RdbCodes.STREAM_WITH_RETURNS ->
+      case RdbCodes.STREAM_LISTPACKS,
+          RdbCodes.STREAM_LISTPACKS_2,
+          RdbCodes.STREAM_LISTPACKS_3,
+          RdbCodes.STREAM_LISTPACKS_4,
+          RdbCodes.STREAM_LISTPACKS_5 ->
           KeyType.STREAM;
-      case RdbCodes.MODULE, RdbCodes.ARRAY -> KeyType.UNKNOWN;
-      default -> throw unknown(code);
+      case RdbCodes.MODULE_2, RdbCodes.ARRAY -> KeyType.UNKNOWN;
+      default -> throw unknownType(code);
     };
   }
 
-  private RdbException unknown(int code) {
-    return in.damaged("the type " + code + " is not known to this release");
+  private RdbException unknownType(int code) {
+    return in.formatError("the type " + code + " is not known to this release");
   }
 
   RdbValue read(int code, Consumer<Element> receiver) {
-    ElementOutlet out = new ElementOutlet(limits, receiver);
+    ElementSink out = new ElementSink(limits, receiver);
     CollectionHeader header = null;
     switch (typeOf(code)) {
-      case STRING -> out.add(new Element.Value(out.string(in)));
-      case LIST, SET -> values(code, out);
-      case ZSET -> scored(code, out);
-      case HASH -> fields(code, out);
+      case STRING -> out.add(new Element.Value(out.readString(in)));
+      case LIST, SET -> readListOrSet(code, out);
+      case ZSET -> readSortedSet(code, out);
+      case HASH -> readHash(code, out);
       case STREAM -> header = new RdbStreamReader(in, code, out).read();
-      case UNKNOWN -> out.refuse(skipForeign(code));
+      case UNKNOWN -> out.reject(skipUnsupported(code));
     }
-    return out.end(header);
+    return out.finish(header);
   }
 
-  private String skipForeign(int code) {
-    if (code == RdbCodes.MODULE) {
-      return "it has the type " + ForeignValues.skipOfModule(in) + ", which belongs to a module";
+  private String skipUnsupported(int code) {
+    if (code == RdbCodes.MODULE_2) {
+      return "it has the type "
+          + UnsupportedValues.skipModuleValue(in)
+          + ", which belongs to a module";
     }
-    ForeignValues.skipArray(in);
+    UnsupportedValues.skipArray(in);
     return "it has the type array, which came after Redis 7.2";
   }
 
-  private void times(Runnable step) {
+  private void readCountAndRepeat(Runnable step) {
     for (long left = in.length(); left > 0; left--) {
       step.run();
     }
   }
 
-  private static void each(PackedElements packed, Consumer<PackedElements> step) {
+  private static void forEachPacked(PackedElements packed, Consumer<PackedElements> step) {
     while (packed.hasNext()) {
       step.accept(packed);
     }
   }
 
-  private void values(int code, ElementOutlet out) {
-    Runnable plain = () -> out.add(new Element.Value(out.string(in)));
-    Consumer<PackedElements> packed = from -> out.add(new Element.Value(out.next(from)));
+  private void readListOrSet(int code, ElementSink out) {
+    Runnable plain = () -> out.add(new Element.Value(out.readString(in)));
+    Consumer<PackedElements> packed =
+        elements -> out.add(new Element.Value(out.readPacked(elements)));
     switch (code) {
-      case RdbCodes.SET_INTSET -> each(PackedElements.intset(in), packed);
-      case RdbCodes.SET_LISTPACK -> each(PackedElements.listpack(in), packed);
-      case RdbCodes.LIST_ZIPLIST -> each(PackedElements.ziplist(in), packed);
-      case RdbCodes.LIST_ZIPLISTS -> times(() -> each(PackedElements.ziplist(in), packed));
-      case RdbCodes.LIST_LISTPACKS ->
-          times(() -> {
+      case RdbCodes.SET_INTSET -> forEachPacked(PackedElements.intset(in), packed);
+      case RdbCodes.SET_LISTPACK -> forEachPacked(PackedElements.listpack(in), packed);
+      case RdbCodes.LIST_ZIPLIST -> forEachPacked(PackedElements.ziplist(in), packed);
+      case RdbCodes.LIST_QUICKLIST ->
+          readCountAndRepeat(() -> forEachPacked(PackedElements.ziplist(in), packed));
+      case RdbCodes.LIST_QUICKLIST_2 ->
+          readCountAndRepeat(() -> {
             switch (in.u8()) {
-              case ONE_ELEMENT -> plain.run();
-              case PACKED -> each(PackedElements.listpack(in), packed);
-              default -> throw in.damaged("a node of a list has an unknown form");
+              case CONTAINER_PLAIN -> plain.run();
+              case CONTAINER_PACKED -> forEachPacked(PackedElements.listpack(in), packed);
+              default -> throw in.formatError("a node of a list has an unknown form");
             }
           });
-      default -> times(plain);
+      default -> readCountAndRepeat(plain);
     }
   }
 
-  private void scored(int code, ElementOutlet out) {
+  private void readSortedSet(int code, ElementSink out) {
     Consumer<PackedElements> packed =
-        from -> out.add(new Element.Scored(out.next(from), score(from.next(MAX_SCORE_BYTES))));
+        elements ->
+            out.add(
+                new Element.Scored(
+                    out.readPacked(elements), score(elements.next(MAX_SCORE_BYTES))));
     switch (code) {
-      case RdbCodes.ZSET_ZIPLIST -> each(PackedElements.ziplist(in), packed);
-      case RdbCodes.ZSET_LISTPACK -> each(PackedElements.listpack(in), packed);
-      case RdbCodes.ZSET -> times(() -> out.add(new Element.Scored(out.string(in), binaryScore())));
-      default -> times(() -> out.add(new Element.Scored(out.string(in), textScore())));
+      case RdbCodes.ZSET_ZIPLIST -> forEachPacked(PackedElements.ziplist(in), packed);
+      case RdbCodes.ZSET_LISTPACK -> forEachPacked(PackedElements.listpack(in), packed);
+      case RdbCodes.ZSET_2 ->
+          readCountAndRepeat(() -> out.add(new Element.Scored(out.readString(in), binaryScore())));
+      default ->
+          readCountAndRepeat(() -> out.add(new Element.Scored(out.readString(in), textScore())));
     }
   }
 
   private double binaryScore() {
-    return checked(Double.longBitsToDouble(in.littleEndian(Double.BYTES)));
+    return requireNotNaN(Double.longBitsToDouble(in.littleEndian(Double.BYTES)));
   }
 
   private double textScore() {
     int size = in.u8();
     return switch (size) {
-      case 253 -> checked(Double.NaN);
+      case 253 -> requireNotNaN(Double.NaN);
       case 254 -> Double.POSITIVE_INFINITY;
       case 255 -> Double.NEGATIVE_INFINITY;
       default -> score(in.bytes(size, size));
@@ -167,54 +179,56 @@ final class RdbValueReader {
   }
 
   private double score(ByteString text) {
-    return checked(
+    return requireNotNaN(
         text.size() > MAX_SCORE_BYTES ? Double.NaN : Floats.parseBound(text).orElse(Double.NaN));
   }
 
-  private double checked(double score) {
+  private double requireNotNaN(double score) {
     if (Double.isNaN(score)) {
-      throw in.damaged("a score is no number");
+      throw in.formatError("a score is no number");
     }
     return score;
   }
 
-  private void fields(int code, ElementOutlet out) {
-    Supplier<Element.Field> plain = () -> new Element.Field(out.string(in), out.string(in));
-    Consumer<PackedElements> packed = from -> out.add(field(from, out));
+  private void readHash(int code, ElementSink out) {
+    Supplier<Element.Field> plain = () -> new Element.Field(out.readString(in), out.readString(in));
+    Consumer<PackedElements> packed = elements -> out.add(field(elements, out));
     switch (code) {
-      case RdbCodes.HASH_ZIPMAP -> each(PackedElements.zipmap(in), packed);
-      case RdbCodes.HASH_ZIPLIST -> each(PackedElements.ziplist(in), packed);
-      case RdbCodes.HASH_LISTPACK -> each(PackedElements.listpack(in), packed);
-      case RdbCodes.HASH_WITH_DEADLINES ->
-          times(() -> add(plain.get(), in.littleEndian(Long.BYTES), out));
-      case RdbCodes.HASH_WITH_EXPIRY -> {
+      case RdbCodes.HASH_ZIPMAP -> forEachPacked(PackedElements.zipmap(in), packed);
+      case RdbCodes.HASH_ZIPLIST -> forEachPacked(PackedElements.ziplist(in), packed);
+      case RdbCodes.HASH_LISTPACK -> forEachPacked(PackedElements.listpack(in), packed);
+      case RdbCodes.HASH_2 ->
+          readCountAndRepeat(() -> add(plain.get(), in.littleEndian(Long.BYTES), out));
+      case RdbCodes.HASH_METADATA -> {
         long earliest = in.littleEndian(Long.BYTES);
-        times(() -> {
+        readCountAndRepeat(() -> {
           long offset = in.number();
           add(plain.get(), offset == 0 ? 0 : earliest + offset - 1, out);
         });
       }
-      case RdbCodes.HASH_LISTPACK_WITH_EXPIRY -> {
+      case RdbCodes.HASH_LISTPACK_EX -> {
         in.skip(Long.BYTES);
-        each(PackedElements.listpack(in), from -> add(field(from, out), from.nextNumber(), out));
+        forEachPacked(
+            PackedElements.listpack(in),
+            elements -> add(field(elements, out), elements.nextNumber(), out));
       }
-      case RdbCodes.HASH_OF_TEMPLATE ->
+      case RdbCodes.HASH_TMPL_ARRAY_REF ->
           template(in.number(), out)
-              .forEach(name -> out.add(new Element.Field(name, out.string(in))));
-      case RdbCodes.HASH_LISTPACK_OF_TEMPLATE -> {
-        PackedElements from = PackedElements.listpack(in);
-        template(from.nextNumber(), out)
-            .forEach(name -> out.add(new Element.Field(name, out.next(from))));
-        if (from.hasNext()) {
-          throw in.damaged("a hash has more values than its template has fields");
+              .forEach(name -> out.add(new Element.Field(name, out.readString(in))));
+      case RdbCodes.HASH_TMPL_LP_REF -> {
+        PackedElements elements = PackedElements.listpack(in);
+        template(elements.nextNumber(), out)
+            .forEach(name -> out.add(new Element.Field(name, out.readPacked(elements))));
+        if (elements.hasNext()) {
+          throw in.formatError("a hash has more values than its template has fields");
         }
       }
-      default -> times(() -> out.add(plain.get()));
+      default -> readCountAndRepeat(() -> out.add(plain.get()));
     }
   }
 
-  private static Element.Field field(PackedElements from, ElementOutlet out) {
-    return new Element.Field(out.next(from), out.next(from));
+  private static Element.Field field(PackedElements elements, ElementSink out) {
+    return new Element.Field(out.readPacked(elements), out.readPacked(elements));
   }
 
   /**
@@ -222,39 +236,39 @@ final class RdbValueReader {
    *
    * @param expiresAtMillis the expiration time, or 0 or less if the field does not expire
    */
-  private void add(Element.Field field, long expiresAtMillis, ElementOutlet out) {
-    Element.Field timed = field.withExpiry(expiresAtMillis);
-    if (timed.hasExpired(nowMillis)) {
+  private void add(Element.Field field, long expiresAtMillis, ElementSink out) {
+    Element.Field expiring = field.withExpiry(expiresAtMillis);
+    if (expiring.hasExpired(nowMillis)) {
       out.skipExpiredField();
     } else {
-      out.add(timed);
+      out.add(expiring);
     }
   }
 
   void readTemplate() {
     List<ByteString> names = new ArrayList<>();
     templates.put(in.number(), names);
-    holdOfTemplate(0);
-    times(() -> {
+    reserveTemplateBytes(0);
+    readCountAndRepeat(() -> {
       names.add(in.string(limits.elementBytes()));
-      holdOfTemplate(names.getLast().size());
+      reserveTemplateBytes(names.getLast().size());
     });
   }
 
-  private void holdOfTemplate(int bytes) {
-    templateBytes += bytes + TEMPLATE_NAME_BYTES;
+  private void reserveTemplateBytes(int bytes) {
+    templateBytes += bytes + TEMPLATE_NAME_OVERHEAD_BYTES;
     if (templateBytes > MAX_TEMPLATE_BYTES) {
-      throw in.damaged("the templates of hashes take more than 32 MiB");
+      throw in.formatError("the templates of hashes take more than 32 MiB");
     }
   }
 
-  private List<ByteString> template(long id, ElementOutlet out) {
+  private List<ByteString> template(long id, ElementSink out) {
     List<ByteString> names = templates.get(id);
     if (names == null) {
-      throw in.damaged("a hash names a template that is missing");
+      throw in.formatError("a hash names a template that is missing");
     }
     if (names.stream().anyMatch(name -> name.size() > limits.elementBytes())) {
-      out.refuse(limits.tooLarge());
+      out.reject(limits.tooLargeMessage());
     }
     return names;
   }

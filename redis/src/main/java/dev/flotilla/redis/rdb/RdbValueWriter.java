@@ -17,22 +17,22 @@ public final class RdbValueWriter implements AutoCloseable {
   private final KeyType type;
   private final RdbSpool elements;
   private final @Nullable RdbStreamWriter stream;
-  private final @Nullable Supplier<SeekableByteChannel> files;
-  private @Nullable RdbDeadlineWriter deadlines;
+  private final @Nullable Supplier<SeekableByteChannel> tempFiles;
+  private @Nullable RdbExpiringHashWriter expiringFields;
   private long count;
 
   /**
    * Creates a writer for one value.
    *
-   * @param files opens an empty temporary file for data that is too large for memory, or is null to
-   *     keep everything in memory
+   * @param tempFiles opens an empty temporary file for data that is too large for memory, or is
+   *     null to keep everything in memory
    */
   public RdbValueWriter(
-      KeyType type, RdbLimits limits, @Nullable Supplier<SeekableByteChannel> files) {
+      KeyType type, RdbLimits limits, @Nullable Supplier<SeekableByteChannel> tempFiles) {
     this.type = type;
-    this.files = files;
-    this.elements = new RdbSpool(files);
-    this.stream = type.hasHeader() ? new RdbStreamWriter(elements, limits, files) : null;
+    this.tempFiles = tempFiles;
+    this.elements = new RdbSpool(tempFiles);
+    this.stream = type.hasHeader() ? new RdbStreamWriter(elements, limits, tempFiles) : null;
   }
 
   /**
@@ -45,15 +45,16 @@ public final class RdbValueWriter implements AutoCloseable {
     switch (element) {
       case Element.Value value -> out.string(value.value());
       case Element.Field field when field.expiresAtMillis() != 0 -> {
-        deadlines = deadlines == null ? new RdbDeadlineWriter(files) : deadlines;
-        deadlines.add(field);
+        expiringFields =
+            expiringFields == null ? new RdbExpiringHashWriter(tempFiles) : expiringFields;
+        expiringFields.add(field);
       }
       case Element.Field field -> out.string(field.name()).string(field.value());
       case Element.Scored scored ->
           out.string(scored.member())
               .littleEndian(Double.doubleToLongBits(scored.score()), Double.BYTES);
       case Element.Entry entry -> Objects.requireNonNull(stream).add(entry);
-      case Element.OfGroup ofGroup -> Objects.requireNonNull(stream).add(ofGroup);
+      case Element.GroupElement groupElement -> Objects.requireNonNull(stream).add(groupElement);
     }
   }
 
@@ -63,37 +64,37 @@ public final class RdbValueWriter implements AutoCloseable {
   }
 
   /** Returns the reason why the value cannot be written, or null if it can. */
-  public @Nullable String problem() {
-    return stream == null ? null : stream.problem();
+  public @Nullable String rejectionReason() {
+    return stream == null ? null : stream.rejectionReason();
   }
 
   /**
    * Returns whether the value has a listpack element whose trailing length field (backlen) Redis
    * 7.0 accepts but the newest servers reject. Valid only after the value has been written.
    */
-  public boolean hasDisputedSize() {
-    return stream != null && stream.hasDisputedSize();
+  public boolean hasAmbiguousBacklen() {
+    return stream != null && stream.hasAmbiguousBacklen();
   }
 
   /**
    * Returns whether the value is a hash with expiring fields, which Redis and Valkey encode
    * differently.
    */
-  public boolean hasDeadlines() {
-    return deadlines != null;
+  public boolean hasExpiringFields() {
+    return expiringFields != null;
   }
 
-  int code(RdbDialect dialect) {
-    if (deadlines != null) {
-      return dialect == RdbDialect.REDIS ? RdbCodes.HASH_WITH_EXPIRY : RdbCodes.HASH_WITH_DEADLINES;
+  int typeCode(RdbDialect dialect) {
+    if (expiringFields != null) {
+      return dialect == RdbDialect.REDIS ? RdbCodes.HASH_METADATA : RdbCodes.HASH_2;
     }
     return switch (type) {
       case STRING -> RdbCodes.STRING;
       case LIST -> RdbCodes.LIST;
       case SET -> RdbCodes.SET;
       case HASH -> RdbCodes.HASH;
-      case ZSET -> RdbCodes.ZSET;
-      case STREAM -> RdbCodes.STREAM_WITH_COUNTS;
+      case ZSET -> RdbCodes.ZSET_2;
+      case STREAM -> RdbCodes.STREAM_LISTPACKS_2;
       case UNKNOWN -> throw new IllegalStateException("nothing reads such a key");
     };
   }
@@ -103,8 +104,8 @@ public final class RdbValueWriter implements AutoCloseable {
    * the key.
    */
   void writeTo(RdbOutput out, @Nullable CollectionHeader header, RdbDialect dialect) {
-    if (deadlines != null) {
-      deadlines.writeTo(out, elements, count, dialect);
+    if (expiringFields != null) {
+      expiringFields.writeTo(out, elements, count, dialect);
     } else if (stream != null) {
       stream.writeTo(out, (StreamHeader) Objects.requireNonNull(header));
     } else {
@@ -115,8 +116,8 @@ public final class RdbValueWriter implements AutoCloseable {
   @Override
   public void close() {
     elements.close();
-    if (deadlines != null) {
-      deadlines.close();
+    if (expiringFields != null) {
+      expiringFields.close();
     }
     if (stream != null) {
       stream.close();

@@ -32,10 +32,10 @@ public final class ReadPath {
      * @param changeRevisions maps a key's index among the keys of all commands to the revision of
      *     its last change
      */
-    void answered(List<Reply> replies, IntToLongFunction changeRevisions);
+    void onReplies(List<Reply> replies, IntToLongFunction changeRevisions);
 
     /** Called when the cache cannot serve the reads, so that the caller must run them in a lane. */
-    void missed();
+    void onCacheMiss();
   }
 
   private final RollCalls cache;
@@ -59,17 +59,17 @@ public final class ReadPath {
    * Starts reads whose permissions have been checked. The listener may be called before this method
    * returns.
    *
-   * @param staleAfterNanos if present, allows slightly stale records, provided that they were
+   * @param notBeforeNanos if present, allows slightly stale records, provided that they were
    *     validated after this time
    */
   public void start(
-      List<Invocation> commands, int database, OptionalLong staleAfterNanos, Listener listener) {
+      List<Invocation> commands, int database, OptionalLong notBeforeNanos, Listener listener) {
 
     Reads reads = new Reads(commands, database, listener);
-    if (staleAfterNanos.isPresent() && cache.readStale(reads, staleAfterNanos.getAsLong())) {
-      reads.found();
+    if (notBeforeNanos.isPresent() && cache.readStale(reads, notBeforeNanos.getAsLong())) {
+      reads.onFound();
     } else if (!cache.read(reads)) {
-      listener.missed();
+      listener.onCacheMiss();
     }
   }
 
@@ -99,15 +99,15 @@ public final class ReadPath {
     }
 
     @Override
-    protected void found() {
-      List<Reply> replies = strings();
+    protected void onFound() {
+      List<Reply> replies = plainGetReplies();
       if (replies == null) {
-        replies = CachedRun.replies(lanes, commands, database, this, random);
+        replies = CachedRun.tryRun(lanes, commands, database, this, random);
       }
       if (replies == null) {
-        listener.missed();
+        listener.onCacheMiss();
       } else {
-        listener.answered(replies, this);
+        listener.onReplies(replies, this);
       }
     }
 
@@ -120,7 +120,7 @@ public final class ReadPath {
      * Returns the replies if all commands are GETs of strings, which need no command handler, and
      * null otherwise.
      */
-    private @Nullable List<Reply> strings() {
+    private @Nullable List<Reply> plainGetReplies() {
       List<Reply> replies = new ArrayList<>(commands.size());
       int present = 0;
       for (int i = 0; i < commands.size(); i++) {
@@ -131,13 +131,13 @@ public final class ReadPath {
         present += record(i).isPresent() ? 1 : 0;
         replies.add(record(i).isPresent() ? Reply.bulk(record(i).value()) : Reply.NULL);
       }
-      events.lookedUp(present, commands.size() - present);
+      events.recordLookups(present, commands.size() - present);
       return replies;
     }
 
     @Override
-    protected void missed() {
-      listener.missed();
+    protected void onFallback() {
+      listener.onCacheMiss();
     }
   }
 }

@@ -8,20 +8,21 @@ public sealed interface Decoded {
   /**
    * A complete command.
    *
-   * @param words the command's name and arguments; never empty
+   * @param arguments the command's name and arguments; never empty
    * @param heapBytes the command's estimated memory
    */
-  record Words(List<ByteString> words, int heapBytes) implements Decoded {}
+  record Command(List<ByteString> arguments, int heapBytes) implements Decoded {}
 
   /**
    * A command that exceeds a size limit. The command is rejected immediately, and the decoder skips
    * the rest of it.
    *
-   * @param firstWords the first few arguments that have arrived, starting with the command's name
-   * @param byOneWord whether a single argument exceeds the fixed size limit, which more memory
-   *     would not raise
+   * @param firstArguments the first few arguments that have arrived, starting with the command's
+   *     name
+   * @param argumentTooLong whether a single argument exceeds the fixed size limit, which more
+   *     memory would not raise
    */
-  record Oversized(Reply.Failure error, List<ByteString> firstWords, boolean byOneWord)
+  record Oversized(Reply.Failure error, List<ByteString> firstArguments, boolean argumentTooLong)
       implements Decoded {}
 
   /** Input that is not valid RESP. The error is sent, and the connection is closed. */

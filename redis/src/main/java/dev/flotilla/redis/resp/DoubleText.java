@@ -13,7 +13,7 @@ public final class DoubleText {
   // decimal places, and on trailing zeros.
   private static final double MAX_INTEGER = 0x1p62;
   private static final int MAX_DECIMALS = 6;
-  private static final int MAX_ZEROS = 7;
+  private static final int MAX_TRAILING_ZEROS = 7;
 
   private DoubleText() {}
 
@@ -25,13 +25,14 @@ public final class DoubleText {
    */
   public static String of(double value) {
     if (value == 0 || !Double.isFinite(value)) {
-      return withoutDigits(value);
+      return formatZeroOrNonFinite(value);
     }
     if (Math.abs(value) <= MAX_INTEGER && value == Math.rint(value)) {
       return Long.toString((long) value);
     }
     BigDecimal number = BigDecimal.valueOf(value).stripTrailingZeros();
-    return isModerate(number) || (number.scale() >= -MAX_ZEROS && number.scale() <= MAX_DECIMALS)
+    return isInFixedNotationRange(number)
+            || (number.scale() >= -MAX_TRAILING_ZEROS && number.scale() <= MAX_DECIMALS)
         ? number.toPlainString()
         : scientific(number, 1);
   }
@@ -42,13 +43,13 @@ public final class DoubleText {
    */
   public static String withAllDigits(double value) {
     if (value == 0 || !Double.isFinite(value)) {
-      return withoutDigits(value);
+      return formatZeroOrNonFinite(value);
     }
     BigDecimal number = new BigDecimal(value).round(PRECISION).stripTrailingZeros();
-    return isModerate(number) ? number.toPlainString() : scientific(number, 2);
+    return isInFixedNotationRange(number) ? number.toPlainString() : scientific(number, 2);
   }
 
-  private static String withoutDigits(double value) {
+  private static String formatZeroOrNonFinite(double value) {
     if (Double.isNaN(value)) {
       return "nan";
     }
@@ -59,16 +60,16 @@ public final class DoubleText {
     return number.precision() - number.scale() - 1;
   }
 
-  private static boolean isModerate(BigDecimal number) {
+  private static boolean isInFixedNotationRange(BigDecimal number) {
     return exponent(number) >= -4 && exponent(number) < DIGITS;
   }
 
   private static String scientific(BigDecimal number, int exponentDigits) {
     int exponent = exponent(number);
-    String size = Integer.toString(Math.abs(exponent));
+    String exponentText = Integer.toString(Math.abs(exponent));
     return number.movePointLeft(exponent).stripTrailingZeros().toPlainString()
         + (exponent < 0 ? "e-" : "e+")
-        + "0".repeat(Math.max(0, exponentDigits - size.length()))
-        + size;
+        + "0".repeat(Math.max(0, exponentDigits - exponentText.length()))
+        + exponentText;
   }
 }

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class InlineCommand {
   private final ByteString line;
-  private final ByteArrayOutputStream word = new ByteArrayOutputStream();
+  private final ByteArrayOutputStream argument = new ByteArrayOutputStream();
   private int position;
 
   private InlineCommand(ByteString line) {
@@ -25,31 +25,31 @@ public final class InlineCommand {
    * its argument.
    */
   public static @Nullable List<ByteString> split(ByteString line) {
-    return new InlineCommand(line).words();
+    return new InlineCommand(line).readArguments();
   }
 
-  private @Nullable List<ByteString> words() {
-    List<ByteString> words = new ArrayList<>();
+  private @Nullable List<ByteString> readArguments() {
+    List<ByteString> arguments = new ArrayList<>();
     while (position < line.size()) {
-      if (isBlank(peek(0))) {
+      if (isWhitespace(peek(0))) {
         position++;
-      } else if (readWord()) {
-        words.add(ByteString.copyFrom(word.toByteArray()));
-        word.reset();
+      } else if (readArgument()) {
+        arguments.add(ByteString.copyFrom(argument.toByteArray()));
+        argument.reset();
       } else {
         return null;
       }
     }
-    return words;
+    return arguments;
   }
 
-  private boolean readWord() {
-    while (!atEndOfWord()) {
+  private boolean readArgument() {
+    while (!atEndOfArgument()) {
       int next = take();
       if (next == '"' || next == '\'') {
-        return readUntil(next) && atEndOfWord();
+        return readUntil(next) && atEndOfArgument();
       }
-      word.write(next);
+      argument.write(next);
     }
     return true;
   }
@@ -61,7 +61,7 @@ public final class InlineCommand {
         return true;
       }
       boolean escapes = next == '\\' && (quote == '"' ? peek(0) >= 0 : peek(0) == quote);
-      word.write(escapes ? takeEscaped() : next);
+      argument.write(escapes ? takeEscaped() : next);
     }
     return false;
   }
@@ -81,11 +81,11 @@ public final class InlineCommand {
     };
   }
 
-  private boolean atEndOfWord() {
-    return position == line.size() || isBlank(peek(0));
+  private boolean atEndOfArgument() {
+    return position == line.size() || isWhitespace(peek(0));
   }
 
-  private static boolean isBlank(int character) {
+  private static boolean isWhitespace(int character) {
     return character == ' ' || (character >= '\t' && character <= '\r');
   }
 

@@ -9,10 +9,10 @@ package dev.flotilla.redis.resp;
  *     watch
  */
 public record InputLimits(int maxBytes, int maxKeys) {
-  public static final InputLimits LEAST = new InputLimits(16 << 20, 1 << 17);
+  public static final InputLimits MINIMUM = new InputLimits(16 << 20, 1 << 17);
 
   /** The suffix of the error message for every limit that grows with the heap. */
-  public static final String REMEDY =
+  public static final String RAISE_LIMIT_HINT =
       "; to raise the limit, give the balancer more memory, or set -Xmx in FLOTILLA_JAVA_OPTS";
 
   /** The minimum memory that a running job needs per key. */
@@ -22,10 +22,10 @@ public record InputLimits(int maxBytes, int maxKeys) {
    * Returns the limits for jobs that may use the given memory, a third of which is left for the
    * data that they read and write.
    */
-  public static InputLimits forJobsOf(long memoryBytes) {
+  public static InputLimits forJobMemory(long memoryBytes) {
     return new InputLimits(
-        Math.clamp(memoryBytes / 3 * 2, LEAST.maxBytes, 1 << 30),
-        Math.clamp(memoryBytes / KEY_BYTES, LEAST.maxKeys, 1 << 24));
+        Math.clamp(memoryBytes / 3 * 2, MINIMUM.maxBytes, 1 << 30),
+        Math.clamp(memoryBytes / KEY_BYTES, MINIMUM.maxKeys, 1 << 24));
   }
 
   /**
@@ -34,10 +34,15 @@ public record InputLimits(int maxBytes, int maxKeys) {
    * @param subject the start of the sentence, such as "a MULTI may queue"
    */
   public String tooManyBytes(String subject) {
-    return "ERR " + subject + " at most " + (maxBytes >> 20) + " MiB, including overhead" + REMEDY;
+    return "ERR "
+        + subject
+        + " at most "
+        + (maxBytes >> 20)
+        + " MiB, including overhead"
+        + RAISE_LIMIT_HINT;
   }
 
   public String tooManyKeys(String subject) {
-    return "ERR " + subject + " at most " + maxKeys + " keys" + REMEDY;
+    return "ERR " + subject + " at most " + maxKeys + " keys" + RAISE_LIMIT_HINT;
   }
 }

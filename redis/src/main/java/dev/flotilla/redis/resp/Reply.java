@@ -7,8 +7,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A command's reply, expressed in RESP3 types. Commands do not know their client's protocol
- * version: {@link #in} converts a reply for each version. A reply takes ownership of the lists
- * passed to it, without copying them.
+ * version: {@link #forVersion} converts a reply for each version. A reply takes ownership of the
+ * lists passed to it, without copying them.
  */
 public sealed interface Reply {
   Reply OK = status("OK");
@@ -88,16 +88,16 @@ public sealed interface Reply {
    * result is never {@link Pairs} or {@link Versioned}. For RESP2 it is a {@link Status}, {@link
    * Failure}, {@link Int}, {@link Bulk}, {@link Null} or {@link Array}.
    */
-  static Reply in(RespVersion version, Reply reply) {
+  static Reply forVersion(RespVersion version, Reply reply) {
     if (version == RespVersion.RESP3) {
       return switch (reply) {
-        case Versioned both -> in(version, both.resp3());
-        case Pairs pairs -> nested(pairs.items());
+        case Versioned both -> forVersion(version, both.resp3());
+        case Pairs pairs -> nestPairs(pairs.items());
         default -> reply;
       };
     }
     return switch (reply) {
-      case Versioned both -> in(version, both.resp2());
+      case Versioned both -> forVersion(version, both.resp2());
       case Pairs pairs -> new Array(pairs.items());
       case MapOf map -> new Array(map.items());
       case SetOf set -> new Array(set.items());
@@ -110,7 +110,7 @@ public sealed interface Reply {
     };
   }
 
-  private static Reply nested(List<? extends Reply> flat) {
+  private static Reply nestPairs(List<? extends Reply> flat) {
     List<Reply> pairs = new ArrayList<>(flat.size() / 2);
     for (int i = 0; i < flat.size(); i += 2) {
       pairs.add(array(flat.get(i), flat.get(i + 1)));

@@ -20,17 +20,17 @@ public final class RespDecoder {
    * The maximum size of an argument, which is twice that of the largest value. Commands copy and
    * parse their arguments without accounting for that memory.
    */
-  static final int MAX_WORD_BYTES = 8 << 20;
+  static final int MAX_ARGUMENT_BYTES = 8 << 20;
 
   /**
-   * The commands whose fourth and later arguments may exceed {@link #MAX_WORD_BYTES}, because such
-   * an argument can contain many values.
+   * The commands whose fourth and later arguments may exceed {@link #MAX_ARGUMENT_BYTES}, because
+   * such an argument can contain many values.
    */
-  private static final List<String> WITH_PAYLOAD =
+  private static final List<String> PAYLOAD_COMMANDS =
       List.of("restore", "eval", "evalsha", "fcall", "eval_ro", "evalsha_ro", "fcall_ro");
 
   /** The memory overhead per argument. */
-  static final int WORD_OVERHEAD_BYTES = 48;
+  static final int ARGUMENT_OVERHEAD_BYTES = 48;
 
   static final int MAX_LINE_BYTES = 64 << 10;
 
@@ -41,8 +41,8 @@ public final class RespDecoder {
   private static final int MAX_SKIPPED_BYTES = 512 << 20;
 
   // Redis's limits for unauthenticated clients.
-  private static final int MAX_STRANGER_WORDS = 10;
-  private static final int MAX_STRANGER_WORD_BYTES = 16 << 10;
+  private static final int MAX_UNAUTHENTICATED_ARGUMENTS = 10;
+  private static final int MAX_UNAUTHENTICATED_BULK_BYTES = 16 << 10;
 
   private static final int MAX_DIGITS = 18;
   private static final long INVALID = Long.MIN_VALUE;
@@ -51,40 +51,40 @@ public final class RespDecoder {
   private enum State {
     BETWEEN_COMMANDS,
     INLINE,
-    WORD_COUNT,
-    BEFORE_WORD,
-    WORD_LENGTH,
-    WORD,
-    WORD_CR,
-    WORD_LF,
-    BROKEN
+    ARRAY_LENGTH,
+    BEFORE_BULK,
+    BULK_LENGTH,
+    BULK,
+    BULK_CR,
+    BULK_LF,
+    FAILED
   }
 
   private final InputLimits limits;
-  private long roomBytes;
+  private long availableBytes;
   private State state = State.BETWEEN_COMMANDS;
   private boolean authenticated = true;
 
   /**
    * The arguments decoded so far, or null between commands and while a command is being skipped.
    */
-  private @Nullable List<ByteString> words;
+  private @Nullable List<ByteString> arguments;
 
-  private int wordsLeft;
+  private int argumentsLeft;
 
   /** The sum of the argument lengths that the current command has declared so far. */
   private long commandBytes;
 
-  private int wordsHeapBytes;
+  private int argumentsHeapBytes;
 
   /** The buffer for the partially received argument or inline command. */
-  private byte[] piece = NO_BYTES;
+  private byte[] partial = NO_BYTES;
 
-  private int pieceBytes;
-  private int wordLength;
+  private int partialBytes;
+  private int bulkLength;
 
-  /** The input position that {@link #readWhole} has reached. */
-  private int scanned;
+  /** The input position that {@link #tryFastPath} has reached. */
+  private int scanPosition;
 
   // The parser state for a partially received count or length.
   private long number;
@@ -94,15 +94,15 @@ public final class RespDecoder {
 
   public RespDecoder(InputLimits limits) {
     this.limits = limits;
-    this.roomBytes = limits.maxBytes();
+    this.availableBytes = limits.maxBytes();
   }
 
   /**
    * Deducts the memory of an open MULTI and the watched keys from the size limit, but always leaves
    * enough for EXEC.
    */
-  public void setKeptBytes(long bytes) {
-    roomBytes = Math.max(MAX_WORD_BYTES, limits.maxBytes() - bytes);
+  public void setRetainedBytes(long bytes) {
+    availableBytes = Math.max(MAX_ARGUMENT_BYTES, limits.maxBytes() - bytes);
   }
 
   /**
@@ -115,20 +115,20 @@ public final class RespDecoder {
 
   /** Returns whether a command has been partially received. */
   public boolean isInsideCommand() {
-    return state != State.BETWEEN_COMMANDS && state != State.BROKEN;
+    return state != State.BETWEEN_COMMANDS && state != State.FAILED;
   }
 
   /**
    * Returns the complete arguments of the partially received array, or an empty list while a
    * command is being skipped.
    */
-  public List<ByteString> wordsSoFar() {
-    return words == null ? List.of() : Collections.unmodifiableList(words);
+  public List<ByteString> argumentsSoFar() {
+    return arguments == null ? List.of() : Collections.unmodifiableList(arguments);
   }
 
   /** Returns the memory used by the partially received command. */
   public int heapBytes() {
-    return wordsHeapBytes + piece.length;
+    return argumentsHeapBytes + partial.length;
   }
 
   /**
@@ -137,10 +137,10 @@ public final class RespDecoder {
    * @return false, without any effect, unless the decoder is collecting the arguments of an array
    */
   public boolean skipCommand() {
-    if (words == null) {
+    if (arguments == null) {
       return false;
     }
-    forgetWords();
+    clearArguments();
     return true;
   }
 
@@ -150,19 +150,19 @@ public final class RespDecoder {
    * @return the result, or null if all bytes were consumed and more are needed
    */
   public @Nullable Decoded next(ByteBuffer in) {
-    Decoded found = state == State.BETWEEN_COMMANDS ? readWhole(in) : null;
+    Decoded found = state == State.BETWEEN_COMMANDS ? tryFastPath(in) : null;
     while (found == null && in.hasRemaining()) {
       found =
           switch (state) {
             case BETWEEN_COMMANDS -> beginCommand(in);
             case INLINE -> readInline(in);
-            case WORD_COUNT -> readNumber(in) ? beginWords(takeNumber()) : null;
-            case BEFORE_WORD -> expectWord(in.get());
-            case WORD_LENGTH -> readNumber(in) ? beginWord(takeNumber()) : null;
-            case WORD -> readWord(in);
-            case WORD_CR -> in.get() == '\r' ? enter(State.WORD_LF) : unterminated();
-            case WORD_LF -> in.get() == '\n' ? endWord() : unterminated();
-            case BROKEN -> {
+            case ARRAY_LENGTH -> readNumber(in) ? beginArray(takeNumber()) : null;
+            case BEFORE_BULK -> expectBulk(in.get());
+            case BULK_LENGTH -> readNumber(in) ? beginBulk(takeNumber()) : null;
+            case BULK -> readBulk(in);
+            case BULK_CR -> in.get() == '\r' ? enter(State.BULK_LF) : unterminated();
+            case BULK_LF -> in.get() == '\n' ? endBulk() : unterminated();
+            case FAILED -> {
               in.position(in.limit());
               yield null;
             }
@@ -175,27 +175,29 @@ public final class RespDecoder {
    * Decodes a small, completely received array without the state machine. Nearly all commands take
    * this fast path. Returns null and consumes nothing for any other input.
    */
-  private @Nullable Decoded readWhole(ByteBuffer in) {
-    scanned = in.position();
+  private @Nullable Decoded tryFastPath(ByteBuffer in) {
+    scanPosition = in.position();
     int count = scanNumber(in, '*');
-    if (count < 1 || count > MAX_STRANGER_WORDS) {
+    if (count < 1 || count > MAX_UNAUTHENTICATED_ARGUMENTS) {
       return null;
     }
-    List<ByteString> all = new ArrayList<>(count);
+    List<ByteString> command = new ArrayList<>(count);
     int heapBytes = 0;
     for (int i = 0; i < count; i++) {
       int length = scanNumber(in, '$');
-      if (length < 0 || length > MAX_STRANGER_WORD_BYTES || !isLineEnd(in, scanned + length)) {
+      if (length < 0
+          || length > MAX_UNAUTHENTICATED_BULK_BYTES
+          || !isLineEnd(in, scanPosition + length)) {
         return null;
       }
-      byte[] word = new byte[length];
-      in.get(scanned, word);
-      all.add(UnsafeByteOperations.unsafeWrap(word));
-      heapBytes += length + WORD_OVERHEAD_BYTES;
-      scanned += length + 2;
+      byte[] argument = new byte[length];
+      in.get(scanPosition, argument);
+      command.add(UnsafeByteOperations.unsafeWrap(argument));
+      heapBytes += length + ARGUMENT_OVERHEAD_BYTES;
+      scanPosition += length + 2;
     }
-    in.position(scanned);
-    return endCommand(all, heapBytes);
+    in.position(scanPosition);
+    return endCommand(command, heapBytes);
   }
 
   /**
@@ -203,9 +205,9 @@ public final class RespDecoder {
    * Returns the number, or -1 if there is no such line.
    */
   private int scanNumber(ByteBuffer in, char type) {
-    int end = Math.min(in.limit(), scanned + 6);
-    int first = scanned + 1;
-    if (first >= end || in.get(scanned) != type) {
+    int end = Math.min(in.limit(), scanPosition + 6);
+    int first = scanPosition + 1;
+    if (first >= end || in.get(scanPosition) != type) {
       return -1;
     }
     int value = 0;
@@ -213,7 +215,7 @@ public final class RespDecoder {
     for (int digit; at < end && (digit = in.get(at) - '0') >= 0 && digit <= 9; at++) {
       value = 10 * value + digit;
     }
-    scanned = at + 2;
+    scanPosition = at + 2;
     boolean hasLeadingZero = at - first > 1 && in.get(first) == '0';
     return at > first && !hasLeadingZero && isLineEnd(in, at) ? value : -1;
   }
@@ -232,7 +234,7 @@ public final class RespDecoder {
       return enter(State.INLINE);
     }
     in.get();
-    return enter(State.WORD_COUNT);
+    return enter(State.ARRAY_LENGTH);
   }
 
   // ---- inline commands ----
@@ -243,7 +245,7 @@ public final class RespDecoder {
       end++;
     }
     int bytes = end - in.position();
-    if (bytes > MAX_LINE_BYTES - pieceBytes) {
+    if (bytes > MAX_LINE_BYTES - partialBytes) {
       in.position(end);
       return malformed("too big inline request");
     }
@@ -252,13 +254,13 @@ public final class RespDecoder {
       return null;
     }
     in.get();
-    List<ByteString> line = InlineCommand.split(takePiece());
+    List<ByteString> line = InlineCommand.split(takePartial());
     if (line == null) {
       return malformed("unbalanced quotes in request");
     }
     int heapBytes = 0;
-    for (ByteString word : line) {
-      heapBytes += word.size() + WORD_OVERHEAD_BYTES;
+    for (ByteString argument : line) {
+      heapBytes += argument.size() + ARGUMENT_OVERHEAD_BYTES;
     }
     return line.isEmpty() ? enter(State.BETWEEN_COMMANDS) : endCommand(line, heapBytes);
   }
@@ -299,136 +301,144 @@ public final class RespDecoder {
     return value;
   }
 
-  private @Nullable Decoded beginWords(long count) {
-    if (count == INVALID || count > (MAX_SKIPPED_BYTES + limits.maxBytes()) / WORD_OVERHEAD_BYTES) {
+  private @Nullable Decoded beginArray(long count) {
+    if (count == INVALID
+        || count > (MAX_SKIPPED_BYTES + limits.maxBytes()) / ARGUMENT_OVERHEAD_BYTES) {
       return malformed("invalid multibulk length");
     }
     if (count <= 0) {
       return enter(State.BETWEEN_COMMANDS);
     }
-    if (count > MAX_STRANGER_WORDS && !authenticated) {
+    if (count > MAX_UNAUTHENTICATED_ARGUMENTS && !authenticated) {
       return malformed("unauthenticated multibulk length");
     }
-    state = State.BEFORE_WORD;
-    wordsLeft = (int) count;
+    state = State.BEFORE_BULK;
+    argumentsLeft = (int) count;
     commandBytes = 0;
-    words = new ArrayList<>(Math.min(wordsLeft, 16));
+    arguments = new ArrayList<>(Math.min(argumentsLeft, 16));
     return null;
   }
 
-  private @Nullable Decoded expectWord(byte first) {
+  private @Nullable Decoded expectBulk(byte first) {
     return first == '$'
-        ? enter(State.WORD_LENGTH)
+        ? enter(State.BULK_LENGTH)
         : malformed("expected '$', got '" + (char) (first & 0xff) + "'");
   }
 
-  private @Nullable Decoded beginWord(long length) {
+  private @Nullable Decoded beginBulk(long length) {
     if (length < 0 || length > MAX_SKIPPED_BYTES - Math.max(0, commandBytes - limits.maxBytes())) {
       return malformed("invalid bulk length");
     }
-    if (length > MAX_STRANGER_WORD_BYTES && !authenticated) {
+    if (length > MAX_UNAUTHENTICATED_BULK_BYTES && !authenticated) {
       return malformed("unauthenticated bulk length");
     }
-    state = State.WORD;
-    wordLength = (int) length;
+    state = State.BULK;
+    bulkLength = (int) length;
     commandBytes += length;
-    return words == null ? null : checkSize(words);
+    return arguments == null ? null : checkSize(arguments);
   }
 
-  private @Nullable Decoded checkSize(List<ByteString> before) {
-    if (wordLength > MAX_WORD_BYTES
-        && (before.size() < 3
-            || WITH_PAYLOAD.stream().noneMatch(name -> isWord(before.getFirst(), name)))) {
+  private @Nullable Decoded checkSize(List<ByteString> received) {
+    if (bulkLength > MAX_ARGUMENT_BYTES
+        && (received.size() < 3
+            || PAYLOAD_COMMANDS.stream()
+                .noneMatch(name -> equalsIgnoreCase(received.getFirst(), name)))) {
       String error =
           "ERR a command may have at most "
-              + MAX_WORD_BYTES
+              + MAX_ARGUMENT_BYTES
               + " bytes in one argument, and limits.value-bytes in a value";
-      return oversized(error, before, true);
+      return oversized(error, received, true);
     }
     // Reject the command only after its name and key have arrived, because the balancer's status
     // reports them.
-    long bytes = (long) wordsHeapBytes + wordLength + (long) WORD_OVERHEAD_BYTES * wordsLeft;
-    return bytes > roomBytes && before.size() >= 2
-        ? oversized(limits.tooManyBytes("a command or MULTI may have"), before, false)
+    long bytes =
+        (long) argumentsHeapBytes + bulkLength + (long) ARGUMENT_OVERHEAD_BYTES * argumentsLeft;
+    return bytes > availableBytes && received.size() >= 2
+        ? oversized(limits.tooManyBytes("a command or MULTI may have"), received, false)
         : null;
   }
 
-  private @Nullable Decoded readWord(ByteBuffer in) {
-    int bytes = Math.min(in.remaining(), wordLength - pieceBytes);
-    if (words == null) {
+  private @Nullable Decoded readBulk(ByteBuffer in) {
+    int bytes = Math.min(in.remaining(), bulkLength - partialBytes);
+    if (arguments == null) {
       in.position(in.position() + bytes);
-      pieceBytes += bytes;
+      partialBytes += bytes;
     } else {
-      append(in, bytes, wordLength);
+      append(in, bytes, bulkLength);
     }
-    return pieceBytes == wordLength ? enter(State.WORD_CR) : null;
+    return partialBytes == bulkLength ? enter(State.BULK_CR) : null;
   }
 
-  private @Nullable Decoded endWord() {
-    List<ByteString> all = words;
-    wordsLeft--;
-    if (all == null) {
-      pieceBytes = 0;
-      return enter(wordsLeft > 0 ? State.BEFORE_WORD : State.BETWEEN_COMMANDS);
+  private @Nullable Decoded endBulk() {
+    List<ByteString> command = arguments;
+    argumentsLeft--;
+    if (command == null) {
+      partialBytes = 0;
+      return enter(argumentsLeft > 0 ? State.BEFORE_BULK : State.BETWEEN_COMMANDS);
     }
-    wordsHeapBytes += wordLength + WORD_OVERHEAD_BYTES;
-    all.add(takePiece());
-    return wordsLeft > 0 ? enter(State.BEFORE_WORD) : endCommand(all, wordsHeapBytes);
+    argumentsHeapBytes += bulkLength + ARGUMENT_OVERHEAD_BYTES;
+    command.add(takePartial());
+    return argumentsLeft > 0 ? enter(State.BEFORE_BULK) : endCommand(command, argumentsHeapBytes);
   }
 
   // ---- shared by inline commands and arrays ----
 
   private void append(ByteBuffer in, int bytes, int maxBytes) {
-    int needed = pieceBytes + bytes;
-    if (needed > piece.length) {
+    int needed = partialBytes + bytes;
+    if (needed > partial.length) {
       // Deriving the capacity by halving the final size, instead of doubling the initial size,
       // keeps the last copy small.
       int capacity = maxBytes;
       while (capacity / 2 >= needed) {
         capacity /= 2;
       }
-      piece = Arrays.copyOf(piece, piece.length == 0 ? needed : capacity);
+      partial = Arrays.copyOf(partial, partial.length == 0 ? needed : capacity);
     }
-    in.get(piece, pieceBytes, bytes);
-    pieceBytes = needed;
+    in.get(partial, partialBytes, bytes);
+    partialBytes = needed;
   }
 
-  private ByteString takePiece() {
+  private ByteString takePartial() {
     ByteString whole =
-        pieceBytes == piece.length
-            ? UnsafeByteOperations.unsafeWrap(piece)
-            : ByteString.copyFrom(piece, 0, pieceBytes);
-    piece = NO_BYTES;
-    pieceBytes = 0;
+        partialBytes == partial.length
+            ? UnsafeByteOperations.unsafeWrap(partial)
+            : ByteString.copyFrom(partial, 0, partialBytes);
+    partial = NO_BYTES;
+    partialBytes = 0;
     return whole;
   }
 
-  private Decoded endCommand(List<ByteString> all, int heapBytes) {
-    forgetWords();
-    boolean http = isWord(all.getFirst(), "post") || isWord(all.getFirst(), "host:");
-    state = http ? State.BROKEN : State.BETWEEN_COMMANDS;
-    return http ? new Decoded.HttpLine() : new Decoded.Words(all, heapBytes);
+  private Decoded endCommand(List<ByteString> command, int heapBytes) {
+    clearArguments();
+    boolean http =
+        equalsIgnoreCase(command.getFirst(), "post")
+            || equalsIgnoreCase(command.getFirst(), "host:");
+    state = http ? State.FAILED : State.BETWEEN_COMMANDS;
+    return http ? new Decoded.HttpLine() : new Decoded.Command(command, heapBytes);
   }
 
-  private static boolean isWord(ByteString word, String lowerCase) {
-    boolean equal = word.size() == lowerCase.length();
-    for (int i = 0; equal && i < word.size(); i++) {
-      equal = Character.toLowerCase((char) (word.byteAt(i) & 0xff)) == lowerCase.charAt(i);
+  private static boolean equalsIgnoreCase(ByteString argument, String lowerCase) {
+    boolean equal = argument.size() == lowerCase.length();
+    for (int i = 0; equal && i < argument.size(); i++) {
+      equal = Character.toLowerCase((char) (argument.byteAt(i) & 0xff)) == lowerCase.charAt(i);
     }
     return equal;
   }
 
-  private void forgetWords() {
-    words = null;
-    wordsHeapBytes = 0;
-    piece = NO_BYTES;
+  private void clearArguments() {
+    arguments = null;
+    argumentsHeapBytes = 0;
+    partial = NO_BYTES;
   }
 
-  private Decoded oversized(String error, List<ByteString> before, boolean byOneWord) {
-    forgetWords();
+  private Decoded oversized(String error, List<ByteString> received, boolean argumentTooLong) {
+    clearArguments();
     List<ByteString> first =
-        before.stream().limit(4).takeWhile(word -> word.size() <= MAX_STRANGER_WORD_BYTES).toList();
-    return new Decoded.Oversized(Reply.error(error), first, byOneWord);
+        received.stream()
+            .limit(4)
+            .takeWhile(argument -> argument.size() <= MAX_UNAUTHENTICATED_BULK_BYTES)
+            .toList();
+    return new Decoded.Oversized(Reply.error(error), first, argumentTooLong);
   }
 
   private Decoded unterminated() {
@@ -436,9 +446,9 @@ public final class RespDecoder {
   }
 
   private Decoded malformed(String problem) {
-    forgetWords();
-    wordsLeft = 0;
-    state = State.BROKEN;
+    clearArguments();
+    argumentsLeft = 0;
+    state = State.FAILED;
     return new Decoded.Malformed(Reply.error("ERR Protocol error: " + problem));
   }
 }

@@ -17,7 +17,7 @@ public final class RespEncoder {
    * The free buffer space that {@link #fill} needs to make progress, which is enough for the
    * longest line with a number.
    */
-  public static final int MIN_ROOM_BYTES = 32;
+  public static final int MIN_FREE_BYTES = 32;
 
   /**
    * The memory overhead of a reply or nested item, excluding its strings. This is also an upper
@@ -27,28 +27,28 @@ public final class RespEncoder {
 
   private static final ByteString COLON = ByteString.copyFromUtf8(":");
 
-  private record Waiting(RespVersion version, Reply reply, long heapBytes) {}
+  private record QueuedReply(RespVersion version, Reply reply, long heapBytes) {}
 
-  private final ArrayDeque<Waiting> waiting = new ArrayDeque<>(1);
+  private final ArrayDeque<QueuedReply> queue = new ArrayDeque<>(1);
 
   /** The iterators of the partially encoded aggregates, innermost first. */
-  private final ArrayDeque<Iterator<? extends Reply>> open = new ArrayDeque<>(1);
+  private final ArrayDeque<Iterator<? extends Reply>> openAggregates = new ArrayDeque<>(1);
 
   /** The reply being encoded, or null if there is none. */
-  private @Nullable Waiting current;
+  private @Nullable QueuedReply current;
 
   /**
    * The unwritten rest of the string whose CRLF has not been written yet, or null if there is none.
    */
-  private @Nullable ByteString text;
+  private @Nullable ByteString remainingText;
 
   private long heapBytes;
 
   /** Returns the wire encoding of a reply. */
-  public static ByteString bytes(RespVersion version, Reply reply) {
+  public static ByteString encode(RespVersion version, Reply reply) {
     RespEncoder encoder = new RespEncoder();
     encoder.add(version, reply);
-    ByteBuffer out = ByteBuffer.allocate(Math.toIntExact(encoder.heapBytes + MIN_ROOM_BYTES));
+    ByteBuffer out = ByteBuffer.allocate(Math.toIntExact(encoder.heapBytes + MIN_FREE_BYTES));
     encoder.fill(out);
     return ByteString.copyFrom(out.flip());
   }
@@ -56,14 +56,14 @@ public final class RespEncoder {
   /** Queues a reply, and returns its estimated memory. */
   public long add(RespVersion version, Reply reply) {
     long bytes = heapBytes(version, reply);
-    waiting.add(new Waiting(version, reply, bytes));
+    queue.add(new QueuedReply(version, reply, bytes));
     heapBytes += bytes;
     return bytes;
   }
 
   /** Removes the reply that has just been added. */
   public void removeLast() {
-    heapBytes -= waiting.removeLast().heapBytes;
+    heapBytes -= queue.removeLast().heapBytes;
   }
 
   public boolean isEmpty() {
@@ -80,10 +80,10 @@ public final class RespEncoder {
 
   /** Drops all replies. */
   public void clear() {
-    waiting.clear();
-    open.clear();
+    queue.clear();
+    openAggregates.clear();
     current = null;
-    text = null;
+    remainingText = null;
     heapBytes = 0;
   }
 
@@ -116,26 +116,26 @@ public final class RespEncoder {
   }
 
   /**
-   * Encodes until no reply is left, or the buffer has fewer than {@link #MIN_ROOM_BYTES} bytes
+   * Encodes until no reply is left, or the buffer has fewer than {@link #MIN_FREE_BYTES} bytes
    * free.
    */
   public void fill(ByteBuffer out) {
     while (!isEmpty()) {
-      Waiting reply = current;
-      Iterator<? extends Reply> items = open.peek();
-      if (reply != null && text == null && items == null) {
+      QueuedReply reply = current;
+      Iterator<? extends Reply> items = openAggregates.peek();
+      if (reply != null && remainingText == null && items == null) {
         heapBytes -= reply.heapBytes;
         current = null;
-      } else if (text == null && items != null && !items.hasNext()) {
-        open.pop();
-      } else if (out.remaining() < MIN_ROOM_BYTES) {
+      } else if (remainingText == null && items != null && !items.hasNext()) {
+        openAggregates.pop();
+      } else if (out.remaining() < MIN_FREE_BYTES) {
         return;
-      } else if (text != null) {
-        continueText(text, out);
+      } else if (remainingText != null) {
+        continueText(remainingText, out);
       } else if (reply != null && items != null) {
         begin(reply.version, items.next(), out);
       } else {
-        Waiting next = waiting.remove();
+        QueuedReply next = queue.remove();
         current = next;
         begin(next.version, next.reply, out);
       }
@@ -143,27 +143,27 @@ public final class RespEncoder {
   }
 
   private void continueText(ByteString rest, ByteBuffer out) {
-    int room = out.remaining() - 2;
-    if (rest.size() <= room) {
+    int freeBytes = out.remaining() - 2;
+    if (rest.size() <= freeBytes) {
       rest.copyTo(out);
       endLine(out);
-      text = null;
+      remainingText = null;
     } else {
-      rest.substring(0, room).copyTo(out);
-      text = rest.substring(room);
+      rest.substring(0, freeBytes).copyTo(out);
+      remainingText = rest.substring(freeBytes);
     }
   }
 
   private void begin(RespVersion version, Reply reply, ByteBuffer out) {
-    switch (reply instanceof Reply.Bulk ? reply : Reply.in(version, reply)) {
+    switch (reply instanceof Reply.Bulk ? reply : Reply.forVersion(version, reply)) {
       case Reply.Bulk bulk -> beginString('$', bulk.value(), out);
       case Reply.Status status -> beginLine('+', status.text(), out);
-      case Reply.Int integer -> number(':', integer.value(), out);
+      case Reply.Int integer -> writeNumberLine(':', integer.value(), out);
       case Reply.Null none -> {
         if (version == RespVersion.RESP3) {
           endLine(out.put((byte) '_'));
         } else {
-          number(none == Reply.Null.BULK ? '$' : '*', -1, out);
+          writeNumberLine(none == Reply.Null.BULK ? '$' : '*', -1, out);
         }
       }
       case Reply.Array array -> beginItems('*', array.items(), 1, out);
@@ -186,18 +186,18 @@ public final class RespEncoder {
   }
 
   private void beginString(char type, ByteString value, ByteBuffer out) {
-    number(type, value.size(), out);
-    text = value;
+    writeNumberLine(type, value.size(), out);
+    remainingText = value;
   }
 
   private void beginLine(char type, ByteString line, ByteBuffer out) {
     out.put((byte) type);
-    text = withoutLineBreaks(line);
+    remainingText = withoutLineBreaks(line);
   }
 
   private void beginItems(char type, List<? extends Reply> items, int perEntry, ByteBuffer out) {
-    number(type, items.size() / perEntry, out);
-    open.push(items.iterator());
+    writeNumberLine(type, items.size() / perEntry, out);
+    openAggregates.push(items.iterator());
   }
 
   /**
@@ -215,7 +215,7 @@ public final class RespEncoder {
     return copy == null ? line : UnsafeByteOperations.unsafeWrap(copy);
   }
 
-  private static void number(char type, long value, ByteBuffer out) {
+  private static void writeNumberLine(char type, long value, ByteBuffer out) {
     out.put((byte) type);
     if (value < 0) {
       out.put((byte) '-');

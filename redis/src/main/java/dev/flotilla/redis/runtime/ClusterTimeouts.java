@@ -9,7 +9,7 @@ import java.util.concurrent.TimeUnit;
  * round-trip time to distant nodes.
  */
 public final class ClusterTimeouts {
-  private static final long NANOS = TimeUnit.SECONDS.toNanos(3);
+  private static final long BASE_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(3);
 
   /**
    * The number of round trips to allow for: enough for a failover, followed by a transaction across
@@ -23,16 +23,16 @@ public final class ClusterTimeouts {
    * Returns how long a command may wait for a leader, or for the keys of other connections'
    * commands that are batched with it.
    */
-  public static long nanos(KvService router) {
-    return NANOS + forDistance(router);
+  public static long timeoutNanos(KvService router) {
+    return BASE_TIMEOUT_NANOS + latencyAllowanceNanos(router);
   }
 
   /** Returns the extra time that a timeout allows for the network latency to distant nodes. */
-  public static long forDistance(KvService router) {
+  public static long latencyAllowanceNanos(KvService router) {
     return ROUND_TRIPS * router.distanceNanos();
   }
 
-  public static CallOptions call(KvService router) {
-    return new CallOptions(nanos(router), null);
+  public static CallOptions callOptions(KvService router) {
+    return new CallOptions(timeoutNanos(router), null);
   }
 }

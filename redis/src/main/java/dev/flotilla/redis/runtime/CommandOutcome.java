@@ -21,7 +21,7 @@ public enum CommandOutcome {
   GROUP_DOWN;
 
   /** Returns the outcome of a command that was not executed and gets the given reply. */
-  public static CommandOutcome insteadOfRunning(Reply reply) {
+  public static CommandOutcome ofUnexecuted(Reply reply) {
     return (reply instanceof Reply.Failure ? REJECTED : ANSWERED).unlessTransient(reply);
   }
 

@@ -32,7 +32,7 @@ public record EngineEnvironment(
   }
 
   /** Runs the task on the given loop, after the delay. */
-  public void after(long delayNanos, Executor onLoop, Runnable task) {
-    router.timer().after(delayNanos, () -> onLoop.execute(task));
+  public void after(long delayNanos, Executor targetLoop, Runnable task) {
+    router.timer().after(delayNanos, () -> targetLoop.execute(task));
   }
 }

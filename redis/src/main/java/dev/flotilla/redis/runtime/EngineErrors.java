@@ -24,15 +24,15 @@ public final class EngineErrors {
   public static final Reply LOADING =
       Reply.error("LOADING the command had no effect: a group does not answer");
 
-  public static final Reply WITHDRAWN =
+  public static final Reply PIPELINE_REFUSED =
       tryAgain("it, or an earlier command of its pipeline, was refused");
 
-  private static final List<ByteString> TRANSIENT =
+  private static final List<ByteString> TRANSIENT_PREFIXES =
       List.of(ByteString.copyFromUtf8("TRYAGAIN "), ByteString.copyFromUtf8("LOADING "));
 
   private EngineErrors() {}
 
-  public static boolean isDenial(Reply reply) {
+  public static boolean isPermissionDenied(Reply reply) {
     return reply instanceof Reply.Failure failure
         && failure.text().toStringUtf8().startsWith("NOPERM ");
   }
@@ -48,15 +48,15 @@ public final class EngineErrors {
    */
   public static boolean isTransient(Reply reply) {
     return reply instanceof Reply.Failure failure
-        && TRANSIENT.stream().anyMatch(failure.text()::startsWith);
+        && TRANSIENT_PREFIXES.stream().anyMatch(failure.text()::startsWith);
   }
 
   public static String tooMuchWritten(int maxBytes) {
-    return "ERR a command, MULTI or script may write at most " + mebibytes(maxBytes);
+    return "ERR a command, MULTI or script may write at most " + formatMebibytes(maxBytes);
   }
 
   /** Formats a size, rounded down to half a MiB. */
-  public static String mebibytes(long bytes) {
+  public static String formatMebibytes(long bytes) {
     return (bytes >> 20) + ((bytes >> 19) % 2 == 0 ? " MiB" : ".5 MiB");
   }
 

@@ -20,7 +20,7 @@ public interface EngineEvents {
    * Called when a batch must wait, because another batch has reserved one of its keys or is about
    * to write it.
    */
-  default void yielded() {}
+  default void batchYielded() {}
 
   /** Called when a rejected batch is split into smaller ones for a retry. */
   default void batchSplit() {}
@@ -31,7 +31,7 @@ public interface EngineEvents {
   default void refusedForQuota(ByteString prefix, int commands) {}
 
   /** Counts the keyspace hits and misses of read-only commands. */
-  default void lookedUp(int hits, int misses) {}
+  default void recordLookups(int hits, int misses) {}
 
   /**
    * Called when a command is rejected for exceeding a limit.

@@ -19,12 +19,12 @@ public final class Handover {
   public static <T> CompletableFuture<T> toLoop(CompletableFuture<T> future, Executor loop) {
     CompletableFuture<T> inLoop = new CompletableFuture<>();
     var unused =
-        future.whenComplete((result, bug) ->
+        future.whenComplete((result, failure) ->
             loop.execute(() -> {
-              if (bug == null) {
+              if (failure == null) {
                 inLoop.complete(result);
               } else {
-                inLoop.completeExceptionally(bug);
+                inLoop.completeExceptionally(failure);
               }
             }));
     return inLoop;
@@ -45,7 +45,8 @@ public final class Handover {
    * Passes the future's value to {@code next} in a task on the executor. That task throws if the
    * future failed.
    */
-  public static <T> void then(CompletableFuture<T> future, Executor executor, Consumer<T> next) {
+  public static <T> void thenAccept(
+      CompletableFuture<T> future, Executor executor, Consumer<T> next) {
     var _ = future.whenComplete((_, _) -> executor.execute(() -> next.accept(future.resultNow())));
   }
 

@@ -14,20 +14,20 @@ import java.util.function.Supplier;
  * @param maxOrdinaryRecords the number of keys and B+tree pages in a commit above which a job
  *     counts as large, even if it would fit an ordinary transaction
  * @param stepRecords the number of keys or pages per step, which is one Raft log entry
- * @param quotaRoom supplies the remaining bytes of each storage quota, by key prefix; may be called
- *     from any thread
+ * @param remainingQuota supplies the remaining bytes of each storage quota, by key prefix; may be
+ *     called from any thread
  */
 public record LargeJobOptions(
     long memoryBytes,
     int maxOrdinaryRecords,
     int stepRecords,
-    Supplier<Map<ByteString, Long>> quotaRoom) {
+    Supplier<Map<ByteString, Long>> remainingQuota) {
   public LargeJobOptions(long memoryBytes, int maxOrdinaryRecords, int stepRecords) {
     this(memoryBytes, maxOrdinaryRecords, stepRecords, Map::of);
   }
 
-  public LargeJobOptions withQuotaRoom(Supplier<Map<ByteString, Long>> room) {
-    return new LargeJobOptions(memoryBytes, maxOrdinaryRecords, stepRecords, room);
+  public LargeJobOptions withRemainingQuota(Supplier<Map<ByteString, Long>> remaining) {
+    return new LargeJobOptions(memoryBytes, maxOrdinaryRecords, stepRecords, remaining);
   }
 
   public static LargeJobOptions forHeap(long heapBytes) {

@@ -18,7 +18,7 @@ public final class LargeMemory {
   private final long slackBytes;
 
   private final AtomicLong connectionBytes = new AtomicLong();
-  private volatile boolean jobRuns;
+  private volatile boolean jobRunning;
   private volatile Runnable reclaim = () -> {};
 
   public LargeMemory(long maxBytes) {
@@ -33,8 +33,8 @@ public final class LargeMemory {
   }
 
   /** Returns whether a connection must pause reading a command or MULTI of this size. */
-  public boolean pausesInput(long bytes) {
-    return bytes > slackBytes && (jobRuns || connectionBytes.get() > maxBytes);
+  public boolean shouldPauseInput(long bytes) {
+    return bytes > slackBytes && (jobRunning || connectionBytes.get() > maxBytes);
   }
 
   /**
@@ -46,22 +46,22 @@ public final class LargeMemory {
     return Math.clamp(maxBytes + slackBytes + ownBytes - connectionBytes.get(), 0, maxBytes);
   }
 
-  public void setJobRuns(boolean runs) {
-    jobRuns = runs;
-    if (runs) {
+  public void setJobRunning(boolean running) {
+    jobRunning = running;
+    if (running) {
       reclaim.run();
     }
   }
 
   /** Returns the bytes that a cache may currently borrow, because no large command needs them. */
   public long lendableBytes() {
-    return jobRuns || connectionBytes.get() > slackBytes ? 0 : maxBytes / 6;
+    return jobRunning || connectionBytes.get() > slackBytes ? 0 : maxBytes / 6;
   }
 
   /**
    * Sets the action that makes the cache free the borrowed bytes. The action may run on any thread.
    */
-  public void onDemand(Runnable action) {
+  public void setReclaimAction(Runnable action) {
     reclaim = action;
   }
 }

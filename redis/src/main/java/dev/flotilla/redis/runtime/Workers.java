@@ -9,16 +9,16 @@ import java.util.concurrent.Executor;
  */
 public interface Workers {
   /** Returns the executor for scripts and large commands that take a fraction of a second. */
-  Executor brief();
+  Executor shortTasks();
 
   /**
    * Returns the executor for longer tasks, which is separate so that they do not delay the short
    * ones.
    */
-  Executor lengthy();
+  Executor longTasks();
 
   /**
-   * Blocks a task of the {@link #lengthy} executor until the event loop has completed the future.
+   * Blocks a task of the {@link #longTasks} executor until the event loop has completed the future.
    */
   void await(CompletableFuture<?> future);
 }

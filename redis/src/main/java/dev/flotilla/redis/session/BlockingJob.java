@@ -6,7 +6,7 @@ import dev.flotilla.redis.lane.Job;
 import dev.flotilla.redis.lane.JobResult;
 import dev.flotilla.redis.lane.JobSource;
 import dev.flotilla.redis.resp.Reply;
-import dev.flotilla.redis.view.KeyRights;
+import dev.flotilla.redis.view.KeyPermissions;
 import dev.flotilla.redis.waiting.Wait;
 import dev.flotilla.redis.waiting.Waiter;
 import java.util.ArrayList;
@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class BlockingJob implements Waiter.Command {
   static final Reply UNBLOCKED = Reply.error("UNBLOCKED client unblocked via CLIENT UNBLOCK");
-  static final Reply TOO_MANY = Reply.error("TRYAGAIN too many clients are waiting");
+  static final Reply TOO_MANY_BLOCKED = Reply.error("TRYAGAIN too many clients are waiting");
 
   /**
    * How long transient failures are retried before TRYAGAIN is returned. That error makes Celery
@@ -44,11 +44,11 @@ final class BlockingJob implements Waiter.Command {
 
   private final SessionContext context;
   private final JobSource source;
-  private final Supplier<KeyRights> rights;
+  private final Supplier<KeyPermissions> permissions;
   private final Invocation command;
   private final int database;
   private final Runnable onBlocked;
-  private final BiConsumer<JobResult, Reply> onAnswer;
+  private final BiConsumer<JobResult, Reply> onReply;
 
   /**
    * Identifies equivalent pops. Cleared when the command blocks, because it may contain hundreds of
@@ -61,13 +61,13 @@ final class BlockingJob implements Waiter.Command {
    */
   private long ticket;
 
-  private IdlePops.@Nullable Cohort cohort;
+  private IdlePops.@Nullable PopGroup popGroup;
   private long startNanos;
   private List<ByteString> arguments;
-  private Reply onTimeout = Reply.NULL_ARRAY;
+  private Reply timeoutReply = Reply.NULL_ARRAY;
   private @Nullable JobResult lastResult;
   private @Nullable Waiter waiter;
-  private boolean probes;
+  private boolean isProbe;
   private boolean hasBlocked;
   private boolean hasRetried;
   private boolean unblocked;
@@ -78,23 +78,23 @@ final class BlockingJob implements Waiter.Command {
   /**
    * Creates a job whose callbacks both run on the connection's event loop.
    *
-   * @param onAnswer receives the result of the last run, and the reply to send
+   * @param onReply receives the result of the last run, and the reply to send
    */
   BlockingJob(
       SessionContext context,
       JobSource source,
-      Supplier<KeyRights> rights,
+      Supplier<KeyPermissions> permissions,
       Invocation command,
       int database,
       Runnable onBlocked,
-      BiConsumer<JobResult, Reply> onAnswer) {
+      BiConsumer<JobResult, Reply> onReply) {
     this.context = context;
     this.source = source;
-    this.rights = rights;
+    this.permissions = permissions;
     this.command = command;
     this.database = database;
     this.onBlocked = onBlocked;
-    this.onAnswer = onAnswer;
+    this.onReply = onReply;
     this.arguments = command.arguments();
   }
 
@@ -109,31 +109,31 @@ final class BlockingJob implements Waiter.Command {
     startNanos = context.environment().nanoTime();
     // An XREAD with $ on few keys runs in the writers' lane, so that it resolves $ before an XADD
     // that arrives just after it.
-    probes = expectsToBlock && (command.keys().size() > FEW_KEYS || !arguments.contains(LAST_ID));
+    isProbe = expectsToBlock && (command.keys().size() > FEW_KEYS || !arguments.contains(LAST_ID));
     if (signature == null) {
-      enterLane(this::onResult);
+      submitToLane(this::onResult);
     } else {
-      joinOrRun(signature, probes);
+      joinOrRun(signature, isProbe);
     }
   }
 
   private void joinOrRun(IdlePops.Signature signature, boolean sharesProbe) {
     IdlePops idle = context.idlePops();
-    IdlePops.Cohort equal = idle.find(signature);
-    if (equal != null && equal.emptyResult != null && !unblocked) {
-      cohort = equal;
-      equal.add(park(equal.emptyResult), false);
+    IdlePops.PopGroup existing = idle.find(signature);
+    if (existing != null && existing.emptyResult != null && !unblocked) {
+      popGroup = existing;
+      existing.add(park(existing.emptyResult), false);
       return;
     }
     this.signature = signature;
     List<Runnable> followers = new ArrayList<>();
-    List<Runnable> behindOther =
+    List<Runnable> existingFollowers =
         sharesProbe ? idle.followers.putIfAbsent(signature, followers) : null;
-    if (behindOther != null) {
-      behindOther.add(() -> joinOrRun(signature, false));
+    if (existingFollowers != null) {
+      existingFollowers.add(() -> joinOrRun(signature, false));
       return;
     }
-    enterLane(result -> {
+    submitToLane(result -> {
       onResult(result);
 
       if (sharesProbe) {
@@ -143,49 +143,49 @@ final class BlockingJob implements Waiter.Command {
     });
   }
 
-  private void enterLane(Consumer<JobResult> next) {
+  private void submitToLane(Consumer<JobResult> next) {
     // The permissions may have changed during the wait.
     Invocation call =
-        new Invocation(command.spec(), arguments, rights.get(), command.keys(), false, null);
+        new Invocation(command.spec(), arguments, permissions.get(), command.keys(), false, null);
     Job job = new Job(source, List.of(call), database, null, next);
-    context.lanes().add(job.blocking(probes, hasBlocked), null);
+    context.lanes().add(job.blocking(isProbe, hasBlocked), null);
   }
 
   private void onResult(JobResult result) {
     lastResult = result;
-    JobResult.Unserved unserved = result.unserved();
+    JobResult.Blocked unserved = result.blocked();
     long now = context.environment().nanoTime();
     boolean refused = result.outcome().isRefusal();
     failingSinceNanos = refused ? Objects.requireNonNullElse(failingSinceNanos, now) : null;
     if (source.isClosed() || (unblocked && (refused || (unserved != null && waiter == null)))) {
-      answer(onTimeout);
-    } else if (result.needsWriteLane()) {
-      probes = false;
-      enterLane(this::onResult);
+      complete(timeoutReply);
+    } else if (result.needsRegularRun()) {
+      isProbe = false;
+      submitToLane(this::onResult);
     } else if (failingSinceNanos != null && now - failingSinceNanos < RETRY_NANOS) {
       context.link().fromEngine().execute(onBlocked);
       retry();
     } else if (unserved == null) {
-      answer(result.reply());
+      complete(result.reply());
     } else if (waiter != null) {
       waiter.foundNothing();
     } else {
-      arguments = unserved.again();
+      arguments = unserved.retryArguments();
       IdlePops.Signature shared = signature;
       Waiter parked = park(result);
       // BLMOVE cannot join a group: it waits for only one of its keys, and signatures ignore key
       // order.
-      if (shared != null && unserved.what().keys().equals(command.keys())) {
-        cohort = context.idlePops().open(shared, command, database);
-        cohort.emptyResult = result;
-        cohort.add(parked, true);
+      if (shared != null && unserved.condition().keys().equals(command.keys())) {
+        popGroup = context.idlePops().getOrCreate(shared, command, database);
+        popGroup.emptyResult = result;
+        popGroup.add(parked, true);
       }
       context.waiters().wakeIfChanged(parked);
     }
   }
 
   private Waiter park(JobResult empty) {
-    Wait wait = Objects.requireNonNull(empty.unserved()).what();
+    Wait wait = Objects.requireNonNull(empty.blocked()).condition();
     if (hasRetried && wait.timeoutMillis() > 0) {
       long spent = TimeUnit.NANOSECONDS.toMillis(context.environment().nanoTime() - startNanos);
       wait = wait.withTimeout(Math.max(1, wait.timeoutMillis() - spent));
@@ -193,7 +193,7 @@ final class BlockingJob implements Waiter.Command {
     context.link().fromEngine().execute(onBlocked);
     signature = null;
     lastResult = empty;
-    onTimeout = empty.reply();
+    timeoutReply = empty.reply();
     waiter = context.waiters().park(wait, ticket, this);
     return waiter;
   }
@@ -203,29 +203,29 @@ final class BlockingJob implements Waiter.Command {
    * timeout keeps running.
    */
   private void retry() {
-    leaveLines();
+    leaveWaitQueues();
     hasRetried = true;
-    enterLane(this::onResult);
+    submitToLane(this::onResult);
   }
 
   /** Returns whether a read has found the keys empty since the command arrived. */
   private boolean isConfirmed() {
-    return cohort == null || !cohort.unconfirmed.contains(waiter);
+    return popGroup == null || !popGroup.unconfirmed.contains(waiter);
   }
 
   @Override
   public void runAgain() {
-    probes = false;
+    isProbe = false;
     hasBlocked = isConfirmed();
-    enterLane(this::onResult);
+    submitToLane(this::onResult);
   }
 
   @Override
-  public void giveUp() {
+  public void onTimeout() {
     if (unblocked || isConfirmed()) {
-      answer(onTimeout);
+      complete(timeoutReply);
     } else {
-      probes = true;
+      isProbe = true;
       retry();
     }
   }
@@ -235,28 +235,28 @@ final class BlockingJob implements Waiter.Command {
    * flight may still succeed.
    */
   void unblock(@Nullable Reply reply) {
-    onTimeout = reply == null ? onTimeout : reply;
+    timeoutReply = reply == null ? timeoutReply : reply;
     unblocked = true;
     if (source.isClosed()) {
-      leaveLines();
+      leaveWaitQueues();
     } else if (waiter != null) {
       waiter.expire();
     }
   }
 
-  private void answer(Reply reply) {
-    leaveLines();
+  private void complete(Reply reply) {
+    leaveWaitQueues();
     JobResult result = Objects.requireNonNull(lastResult);
-    context.link().fromEngine().execute(() -> onAnswer.accept(result, reply));
+    context.link().fromEngine().execute(() -> onReply.accept(result, reply));
   }
 
-  private void leaveLines() {
+  private void leaveWaitQueues() {
     Waiter parked = waiter;
     waiter = null;
     if (parked != null) {
-      if (cohort != null) {
-        cohort.remove(parked);
-        cohort = null;
+      if (popGroup != null) {
+        popGroup.remove(parked);
+        popGroup = null;
       }
       parked.leave();
     }

@@ -15,7 +15,7 @@ import dev.flotilla.redis.runtime.CommandOutcome;
 import dev.flotilla.redis.runtime.EngineErrors;
 import dev.flotilla.redis.runtime.Handover;
 import dev.flotilla.redis.view.CommandError;
-import dev.flotilla.redis.view.KeyRights;
+import dev.flotilla.redis.view.KeyPermissions;
 import dev.flotilla.redis.view.RedisKeys;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,11 +38,11 @@ import org.jspecify.annotations.Nullable;
 final class CommandDispatcher {
   private final SessionContext context;
   private final SessionPeer peer;
-  private final Supplier<KeyRights> rights;
+  private final Supplier<KeyPermissions> permissions;
   private final JobSource source;
   private final CommandQueue queue;
   private final MultiState multi;
-  private final boolean readsStale;
+  private final boolean allowStaleReads;
   private @Nullable CachedReads unsentReads;
   private @Nullable BlockingJob blocking;
 
@@ -55,26 +55,26 @@ final class CommandDispatcher {
    * The time of the last reply that may be newer than the cache. Stale reads must not use older
    * data.
    */
-  private long staleAfterNanos;
+  private long lastUncachedReplyNanos;
 
   private int database;
 
   CommandDispatcher(
       SessionContext context,
       SessionPeer peer,
-      Supplier<KeyRights> rights,
+      Supplier<KeyPermissions> permissions,
       JobSource source,
       CommandQueue queue,
       MultiState multi,
-      boolean readsStale) {
+      boolean allowStaleReads) {
     this.context = context;
     this.peer = peer;
-    this.rights = rights;
+    this.permissions = permissions;
     this.source = source;
     this.queue = queue;
     this.multi = multi;
-    this.readsStale = readsStale;
-    this.staleAfterNanos = context.environment().nanoTime() - TimeUnit.MINUTES.toNanos(1);
+    this.allowStaleReads = allowStaleReads;
+    this.lastUncachedReplyNanos = context.environment().nanoTime() - TimeUnit.MINUTES.toNanos(1);
   }
 
   int database() {
@@ -96,29 +96,30 @@ final class CommandDispatcher {
   void start(PendingCommand command, CommandSpec spec, boolean mayBypassLanes) {
     try {
       switch (spec.action()) {
-        case BEGIN_MULTI -> queue.answer(command, multi.begin(database));
+        case BEGIN_MULTI -> queue.complete(command, multi.begin(database));
         case EXEC -> exec(command, multi.exec());
-        case DISCARD -> queue.answer(command, multi.discard());
-        case UNWATCH -> queue.answer(command, multi.unwatch());
+        case DISCARD -> queue.complete(command, multi.discard());
+        case UNWATCH -> queue.complete(command, multi.unwatch());
         case WATCH -> watch(command, invocation(command, spec));
         case SELECT -> {
-          database = Arguments.database(command.words.get(1));
-          queue.answer(command, Reply.OK);
+          database = Arguments.database(command.arguments.get(1));
+          queue.complete(command, Reply.OK);
         }
         case FLUSH_DATABASE -> flush(command, spec, false);
         case FLUSH_ALL_DATABASES -> flush(command, spec, true);
         default -> run(command, invocation(command, spec), mayBypassLanes);
       }
     } catch (CommandError e) {
-      multi.noteFailureOf(spec);
-      boolean denied = EngineErrors.isDenial(e.reply());
-      queue.answer(command, e.reply(), denied ? CommandOutcome.REJECTED : CommandOutcome.ANSWERED);
+      multi.recordFailure(spec);
+      boolean denied = EngineErrors.isPermissionDenied(e.reply());
+      queue.complete(
+          command, e.reply(), denied ? CommandOutcome.REJECTED : CommandOutcome.ANSWERED);
     }
   }
 
   private void checkMassDeletion(CommandSpec spec) {
-    if (spec.has(CommandFlag.MASS_DELETION) && !rights.get().mayMassDelete()) {
-      peer.denied(RedisKeys.prefix(database()), true);
+    if (spec.has(CommandFlag.MASS_DELETION) && !permissions.get().mayMassDelete()) {
+      peer.onDenied(RedisKeys.prefix(database()), true);
       throw new CommandError(EngineErrors.massDeletionDenied(spec.name()));
     }
   }
@@ -126,10 +127,11 @@ final class CommandDispatcher {
   private Invocation invocation(PendingCommand command, CommandSpec spec) {
     checkMassDeletion(spec);
     int maxValueBytes = context.maxValueBytes().getAsInt();
-    Invocation call = Invocation.of(spec, command.words, database(), rights.get(), maxValueBytes);
+    Invocation call =
+        Invocation.of(spec, command.arguments, database(), permissions.get(), maxValueBytes);
     ByteString forbidden = call.forbiddenKey();
     if (forbidden != null) {
-      peer.denied(forbidden, call.writes());
+      peer.onDenied(forbidden, call.writes());
       throw new CommandError(EngineErrors.NO_PERMISSION);
     }
     return call;
@@ -162,7 +164,8 @@ final class CommandDispatcher {
     if (spec.needsCluster()) {
       job.inPipeline(queue.pipeline.firstCommand, command.number);
     }
-    Runnable add = () -> context.lanes().add(job, context.broker().awaitedBy(spec, command.words));
+    Runnable add =
+        () -> context.lanes().add(job, context.broker().prerequisiteOf(spec, command.arguments));
     context.link().toEngine().execute(add);
   }
 
@@ -171,64 +174,63 @@ final class CommandDispatcher {
    *
    * @param reply the reply to send, which differs from the result's if a blocked command was
    *     unblocked or timed out
-   * @param standsAlone true for a blocking command or a MULTI, which client libraries do not
-   *     pipeline with other commands
+   * @param sentAlone true for a blocking command or a MULTI, which client libraries do not pipeline
+   *     with other commands
    */
-  private void complete(
-      PendingCommand command, JobResult result, Reply reply, boolean standsAlone) {
-    boolean isOwn = reply.equals(result.reply());
+  private void complete(PendingCommand command, JobResult result, Reply reply, boolean sentAlone) {
+    boolean isResultReply = reply.equals(result.reply());
     CommandOutcome outcome =
-        isOwn ? result.outcome() : CommandOutcome.ANSWERED.unlessTransient(reply);
+        isResultReply ? result.outcome() : CommandOutcome.ANSWERED.unlessTransient(reply);
     boolean loading =
         outcome == CommandOutcome.GROUP_DOWN
             && queue.size() == 1
-            && queue.pipeline.shouldConnectAgain(standsAlone);
-    if (isOwn && result.endsPipeline(source)) {
+            && queue.pipeline.shouldReconnect(sentAlone);
+    if (isResultReply && result.endsPipeline(source)) {
       queue.pipeline.refuse();
     }
-    noteResult(command, result);
-    queue.answer(command, loading ? EngineErrors.LOADING : reply, outcome);
+    recordResult(command, result);
+    queue.complete(command, loading ? EngineErrors.LOADING : reply, outcome);
   }
 
-  private void noteResult(PendingCommand command, JobResult result) {
+  private void recordResult(PendingCommand command, JobResult result) {
     command.result = result;
     if (!result.outcome().isRefusal()) {
-      queue.pipeline.noteUseOfKeys();
+      queue.pipeline.recordKeyAccess();
     }
     JobResult.Access denial = result.denial();
     if (denial != null) {
-      peer.denied(denial.key(), denial.write());
+      peer.onDenied(denial.key(), denial.write());
     }
   }
 
-  void answerLater(PendingCommand command, CompletableFuture<Reply> future) {
+  void completeAsync(PendingCommand command, CompletableFuture<Reply> future) {
     CompletableFuture<Reply> safe = future.exceptionally(_ -> EngineErrors.INTERNAL);
-    Handover.then(
+    Handover.thenAccept(
         safe,
         safe.isDone() ? Runnable::run : context.link().loop(),
-        reply -> queue.answer(command, reply, CommandOutcome.ANSWERED.unlessTransient(reply)));
+        reply -> queue.complete(command, reply, CommandOutcome.ANSWERED.unlessTransient(reply)));
   }
 
   private void flush(PendingCommand command, CommandSpec spec, boolean allDatabases) {
     checkMassDeletion(spec);
     List<KeyInterval> ranges = new ArrayList<>();
-    for (int number : Arguments.flushedDatabases(allDatabases, command.words, database)) {
+    for (int number : Arguments.flushedDatabases(allDatabases, command.arguments, database)) {
       KeyInterval range = KeyInterval.ofPrefix(RedisKeys.prefix(number));
-      if (!rights.get().mayWrite(range)) {
-        peer.denied(range.start(), true);
+      if (!permissions.get().mayWrite(range)) {
+        peer.onDenied(range.start(), true);
         throw new CommandError(EngineErrors.NO_PERMISSION);
       }
       ranges.add(range);
     }
-    if (!rights.get().auditMassDeletion(Arguments.describeFlush(allDatabases, database))) {
-      answerLater(
+    if (!permissions.get().auditMassDeletion(Arguments.describeFlush(allDatabases, database))) {
+      completeAsync(
           command,
           CompletableFuture.completedFuture(
               Reply.error("TRYAGAIN the audit log cannot be written")));
       return;
     }
-    queue.pipeline.noteUseOfKeys();
-    answerLater(command, context.askEngine(() -> context.listing().delete(ranges)));
+    queue.pipeline.recordKeyAccess();
+    completeAsync(command, context.callOnEngine(() -> context.listing().delete(ranges)));
   }
 
   // ---- blocking commands ----
@@ -237,20 +239,21 @@ final class CommandDispatcher {
     Runnable onBlocked =
         () -> {
           if (!queue.block()) {
-            unblock(BlockingJob.TOO_MANY);
+            unblock(BlockingJob.TOO_MANY_BLOCKED);
           }
         };
-    BiConsumer<JobResult, Reply> onAnswer =
+    BiConsumer<JobResult, Reply> onReply =
         (result, reply) -> {
           blocking = null;
           expectsToBlock = queue.isBlocked();
           complete(command, result, reply, true);
         };
-    BlockingJob job = new BlockingJob(context, source, rights, call, database, onBlocked, onAnswer);
-    boolean probes = expectsToBlock;
+    BlockingJob job =
+        new BlockingJob(context, source, permissions, call, database, onBlocked, onReply);
+    boolean probeFirst = expectsToBlock;
     IdlePops.Signature signature = IdlePops.Signature.of(call);
     blocking = job;
-    context.link().toEngine().execute(() -> job.start(probes, signature));
+    context.link().toEngine().execute(() -> job.start(probeFirst, signature));
   }
 
   /**
@@ -269,12 +272,12 @@ final class CommandDispatcher {
   // ---- MULTI ----
 
   private void watch(PendingCommand command, Invocation call) {
-    multi.check(call);
+    multi.checkWatch(call);
     Consumer<JobResult> onResult =
         result -> {
           multi.watch(result.revisions());
           if (result.reply() instanceof Reply.Failure) {
-            multi.noteFailureOf(call.spec());
+            multi.recordFailure(call.spec());
           }
           complete(command, result, result.reply(), false);
         };
@@ -288,31 +291,32 @@ final class CommandDispatcher {
           || command.changesSubscriptions()) {
         throw new CommandError("ERR Command not allowed inside a transaction");
       }
-      Invocation call = local ? Invocation.local(spec, command.words) : invocation(command, spec);
-      queue.answer(command, multi.add(call));
+      Invocation call =
+          local ? Invocation.local(spec, command.arguments) : invocation(command, spec);
+      queue.complete(command, multi.add(call));
     } catch (CommandError e) {
-      queue.answer(command, multi.reject(spec, e.reply()), CommandOutcome.REJECTED);
+      queue.complete(command, multi.reject(spec, e.reply()), CommandOutcome.REJECTED);
     }
   }
 
   private void exec(PendingCommand command, MultiState.Exec exec) {
-    Reply abort = exec.abort();
+    Reply abort = exec.abortReply();
     if (abort != null) {
-      queue.answer(command, abort);
+      queue.complete(command, abort);
       return;
     }
-    KeyRights current = rights.get();
+    KeyPermissions current = permissions.get();
     List<Invocation> calls = exec.queue().commands();
-    calls.replaceAll(call -> call.withRights(current));
+    calls.replaceAll(call -> call.withPermissions(current));
     if (exec.queue().changesSession()) {
       queue.makeBarrier(command);
     }
     Consumer<JobResult> onResult =
         result -> {
           if (command.isBarrier && result.reply() instanceof Reply.Array replies) {
-            noteResult(command, result);
+            recordResult(command, result);
             database = result.database();
-            answerLater(command, LocalReplies.fill(calls, replies, this::runLocal));
+            completeAsync(command, LocalReplies.fill(calls, replies, this::runLocal));
           } else {
             complete(command, result, result.reply(), true);
           }
@@ -341,7 +345,7 @@ final class CommandDispatcher {
       unsentReads.commands.add(command);
       unsentReads.calls.add(call);
     } catch (CommandError e) {
-      queue.answer(command, e.reply(), CommandOutcome.REJECTED);
+      queue.complete(command, e.reply(), CommandOutcome.REJECTED);
     }
   }
 
@@ -356,8 +360,9 @@ final class CommandDispatcher {
     // After WATCH, a stale value would pass EXEC's validation and cause a lost update. With CLIENT
     // TRACKING, the client would keep a stale value, because its invalidation may already have been
     // processed.
-    boolean mayBeStale = readsStale && !multi.watchesKeys() && !tracksKeys;
-    OptionalLong notBefore = mayBeStale ? OptionalLong.of(staleAfterNanos) : OptionalLong.empty();
+    boolean mayBeStale = allowStaleReads && !multi.watchesKeys() && !tracksKeys;
+    OptionalLong notBefore =
+        mayBeStale ? OptionalLong.of(lastUncachedReplyNanos) : OptionalLong.empty();
     context.reads().start(reads.calls, database, notBefore, reads);
     return true;
   }
@@ -366,9 +371,9 @@ final class CommandDispatcher {
    * Records that a reply is being sent, to keep stale reads monotonic: later reads must see
    * everything that this reply reflects.
    */
-  void noteReply(PendingCommand command) {
-    if (readsStale && !command.isFromCache) {
-      staleAfterNanos = context.environment().nanoTime();
+  void recordReply(PendingCommand command) {
+    if (allowStaleReads && !command.isFromCache) {
+      lastUncachedReplyNanos = context.environment().nanoTime();
     }
   }
 
@@ -381,24 +386,24 @@ final class CommandDispatcher {
     final List<Invocation> calls = new ArrayList<>(Math.min(queue.size(), 64));
 
     @Override
-    public void answered(List<Reply> replies, IntToLongFunction changeRevisions) {
+    public void onReplies(List<Reply> replies, IntToLongFunction changeRevisions) {
       int keyIndex = 0;
       for (int i = 0; i < commands.size(); i++) {
         PendingCommand command = commands.get(i);
         command.reply = replies.get(i);
         command.isFromCache = true;
-        if (command.tracked != null) {
+        if (command.trackedReads != null) {
           for (ByteString key : calls.get(i).keys()) {
-            command.tracked.fromCache().put(key, changeRevisions.applyAsLong(keyIndex++));
+            command.trackedReads.fromCache().put(key, changeRevisions.applyAsLong(keyIndex++));
           }
         }
       }
-      queue.pipeline.noteUseOfKeys();
-      queue.answer(commands.getLast(), replies.getLast());
+      queue.pipeline.recordKeyAccess();
+      queue.complete(commands.getLast(), replies.getLast());
     }
 
     @Override
-    public void missed() {
+    public void onCacheMiss() {
       for (int i = 0; i < commands.size() && !source.isClosed(); i++) {
         PendingCommand read = commands.get(i);
         Job job = job(calls.get(i), result -> complete(read, result, result.reply(), false));

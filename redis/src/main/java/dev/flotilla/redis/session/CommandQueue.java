@@ -72,7 +72,7 @@ final class CommandQueue {
     PendingCommand next = firstUnstarted;
     boolean waits =
         next == null
-            || next.isHeld
+            || next.isPaused
             || started == MAX_STARTED
             || (barriers > 0 && !mayStartAsBarrier(next));
     return waits ? null : next;
@@ -121,11 +121,11 @@ final class CommandQueue {
     }
   }
 
-  void answer(PendingCommand command, Reply reply) {
-    answer(command, reply, CommandOutcome.ANSWERED);
+  void complete(PendingCommand command, Reply reply) {
+    complete(command, reply, CommandOutcome.ANSWERED);
   }
 
-  void answer(PendingCommand command, Reply reply, CommandOutcome outcome) {
+  void complete(PendingCommand command, Reply reply, CommandOutcome outcome) {
     command.reply = reply;
     command.outcome = outcome;
     if (outcome.isRefusal()) {
@@ -137,7 +137,7 @@ final class CommandQueue {
   /** Removes and returns the oldest command, or returns null if its reply is not ready to send. */
   @Nullable PendingCommand poll() {
     PendingCommand oldest = head;
-    if (oldest == null || oldest.reply == null || oldest.tracked != null) {
+    if (oldest == null || oldest.reply == null || oldest.trackedReads != null) {
       return null;
     }
     head = oldest.next;

@@ -8,7 +8,7 @@ import dev.flotilla.redis.lane.JobResult;
 import dev.flotilla.redis.lane.JobSource;
 import dev.flotilla.redis.lane.LaneScheduler;
 import dev.flotilla.redis.runtime.EngineEnvironment;
-import dev.flotilla.redis.view.KeyRights;
+import dev.flotilla.redis.view.KeyPermissions;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.waiting.Waiter;
 import java.util.ArrayList;
@@ -33,35 +33,36 @@ import org.jspecify.annotations.Nullable;
  * command) confirms all equivalent pops together.
  */
 public final class IdlePops {
-  private static final long CONFIRM_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+  private static final long CONFIRM_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
   /**
    * Identifies equivalent pops: the same arguments, ignoring the order of the keys, which Sidekiq
    * shuffles.
    */
-  record Signature(Set<ByteString> keys, List<ByteString> otherWords) {
+  record Signature(Set<ByteString> keys, List<ByteString> otherArguments) {
     /**
      * Returns a pop's signature. Returns null for a stream read, whose result depends on its
      * position, and for a client that may not read all the keys.
      */
     static @Nullable Signature of(Invocation pop) {
-      if (Objects.requireNonNull(pop.spec().awaitedType()).wakes() == KeyType.Wakes.READERS
-          || !pop.keys().stream().allMatch(pop.rights()::mayRead)) {
+      if (Objects.requireNonNull(pop.spec().awaitedType()).waiterKind()
+              == KeyType.WaiterKind.READERS
+          || !pop.keys().stream().allMatch(pop.permissions()::mayRead)) {
         return null;
       }
-      List<ByteString> words = pop.arguments();
+      List<ByteString> arguments = pop.arguments();
       int first =
           pop.spec().keyPositions() instanceof KeyPositions.Counted counted
               ? counted.index() + 1
               : 1;
-      List<ByteString> others = new ArrayList<>(words.subList(0, first));
-      others.addAll(words.subList(first + pop.keys().size(), words.size()));
+      List<ByteString> others = new ArrayList<>(arguments.subList(0, first));
+      others.addAll(arguments.subList(first + pop.keys().size(), arguments.size()));
       return new Signature(new LinkedHashSet<>(pop.keys()), others);
     }
   }
 
   /** The blocked pops that have the same signature. */
-  final class Cohort {
+  final class PopGroup {
     private final Signature signature;
     private final Invocation command;
     private final int database;
@@ -73,7 +74,7 @@ public final class IdlePops {
     final Set<Waiter> unconfirmed = new LinkedHashSet<>();
     private boolean confirming;
 
-    private Cohort(Signature signature, Invocation command, int database) {
+    private PopGroup(Signature signature, Invocation command, int database) {
       this.signature = signature;
       this.command = command;
       this.database = database;
@@ -83,21 +84,21 @@ public final class IdlePops {
       blocked++;
       if (!hasRead) {
         unconfirmed.add(waiter);
-        confirmSoon();
+        scheduleConfirmation();
       }
     }
 
     void remove(Waiter waiter) {
       if (--blocked == 0) {
-        cohorts.remove(signature);
+        groups.remove(signature);
       }
       unconfirmed.remove(waiter);
     }
 
-    private void confirmSoon() {
+    private void scheduleConfirmation() {
       if (!confirming && !unconfirmed.isEmpty()) {
         confirming = true;
-        environment.after(CONFIRM_NANOS, environment.loop(), this::confirm);
+        environment.after(CONFIRM_DELAY_NANOS, environment.loop(), this::confirm);
       }
     }
 
@@ -107,15 +108,15 @@ public final class IdlePops {
       Consumer<JobResult> onResult =
           result -> {
             confirming = false;
-            if (result.unserved() != null) {
+            if (result.blocked() != null) {
 
-              covered.stream().filter(pop -> !pop.isOverdue()).forEach(unconfirmed::remove);
-            } else if (!result.needsWriteLane()) {
+              covered.stream().filter(pop -> !pop.isExpired()).forEach(unconfirmed::remove);
+            } else if (!result.needsRegularRun()) {
               emptyResult = null;
               List.copyOf(unconfirmed)
                   .forEach(Waiter::expire); // each pop then reruns and sees the error
             }
-            confirmSoon();
+            scheduleConfirmation();
           };
       Job probe = new Job(new JobSource(), List.of(command), database, null, onResult);
       lanes.add(probe.blocking(true, false), null);
@@ -124,7 +125,7 @@ public final class IdlePops {
 
   private final EngineEnvironment environment;
   private final LaneScheduler lanes;
-  private final Map<Signature, Cohort> cohorts = new LinkedHashMap<>();
+  private final Map<Signature, PopGroup> groups = new LinkedHashMap<>();
 
   /**
    * The pops that are waiting for the first probe of an equivalent pop, so that a burst of pops
@@ -137,16 +138,16 @@ public final class IdlePops {
     this.lanes = lanes;
   }
 
-  @Nullable Cohort find(Signature signature) {
-    return cohorts.get(signature);
+  @Nullable PopGroup find(Signature signature) {
+    return groups.get(signature);
   }
 
   /**
    * Returns the group for a signature, creating it if necessary. The group exists until {@link
-   * Cohort#remove} removes its last pop.
+   * PopGroup#remove} removes its last pop.
    */
-  Cohort open(Signature signature, Invocation pop, int database) {
-    return cohorts.computeIfAbsent(
-        signature, _ -> new Cohort(signature, pop.withRights(KeyRights.ALL), database));
+  PopGroup getOrCreate(Signature signature, Invocation pop, int database) {
+    return groups.computeIfAbsent(
+        signature, _ -> new PopGroup(signature, pop.withPermissions(KeyPermissions.ALL), database));
   }
 }

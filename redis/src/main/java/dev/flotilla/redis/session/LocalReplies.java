@@ -18,7 +18,7 @@ final class LocalReplies {
   private final List<Invocation> commands;
   private final List<Reply> replies;
   private final Function<Invocation, CompletableFuture<Reply>> runner;
-  private final MultiReplies room = new MultiReplies();
+  private final MultiReplies sizeLimit = new MultiReplies();
 
   private LocalReplies(
       List<Invocation> commands,
@@ -33,18 +33,19 @@ final class LocalReplies {
       List<Invocation> commands,
       Reply.Array replies,
       Function<Invocation, CompletableFuture<Reply>> runner) {
-    return new LocalReplies(commands, replies, runner).from(0);
+    return new LocalReplies(commands, replies, runner).runFrom(0);
   }
 
-  private CompletableFuture<Reply> from(int first) {
+  private CompletableFuture<Reply> runFrom(int first) {
     for (int i = first; i < commands.size(); i++) {
       if (commands.get(i).local()) {
         int index = i;
         return runner
             .apply(commands.get(i))
             .thenCompose(reply -> {
-              replies.set(index, room.add(reply) ? inside(reply) : MultiReplies.DROPPED);
-              return from(index + 1);
+              replies.set(
+                  index, sizeLimit.add(reply) ? toNonRetryable(reply) : MultiReplies.DROPPED);
+              return runFrom(index + 1);
             });
       }
     }
@@ -52,7 +53,7 @@ final class LocalReplies {
   }
 
   /** Turns a transient error into ERR, because Redisson would otherwise resend the whole MULTI. */
-  private static Reply inside(Reply reply) {
+  private static Reply toNonRetryable(Reply reply) {
     return EngineErrors.isTransient(reply)
         ? Reply.error("ERR " + ((Reply.Failure) reply).text().toStringUtf8())
         : reply;

@@ -26,7 +26,7 @@ final class MultiQueue {
   private List<Invocation> commands = new ArrayList<>();
   private int database;
   private long bytes;
-  private @Nullable Reply abort;
+  private @Nullable Reply abortError;
   private boolean changesSession;
 
   MultiQueue(int database) {
@@ -44,7 +44,7 @@ final class MultiQueue {
 
   /** Queues a command, or returns false if it would exceed the MULTI's size limit. */
   boolean add(Invocation command, long maxBytes) {
-    if (abort != null) {
+    if (abortError != null) {
       return true;
     }
     bytes += COMMAND_BYTES + command.bytes() + (long) ARGUMENT_BYTES * command.arguments().size();
@@ -65,15 +65,15 @@ final class MultiQueue {
   }
 
   /** Makes EXEC fail, because a command was rejected. The first error is kept. */
-  void spoil(Reply error) {
-    abort = abort == null ? error : abort;
+  void markAborted(Reply error) {
+    abortError = abortError == null ? error : abortError;
     commands = new ArrayList<>();
     bytes = 0;
   }
 
   /** Returns the error that EXEC must reply with, or null if no command was rejected. */
-  @Nullable Reply abort() {
-    return abort;
+  @Nullable Reply abortError() {
+    return abortError;
   }
 
   /**

@@ -23,9 +23,9 @@ final class MultiState {
    *
    * @param watched the revision of each watched key's last change, which must still be current at
    *     commit
-   * @param abort the reply to send instead of running the transaction, or null to run it
+   * @param abortReply the reply to send instead of running the transaction, or null to run it
    */
-  record Exec(MultiQueue queue, Map<ByteString, Long> watched, @Nullable Reply abort) {}
+  record Exec(MultiQueue queue, Map<ByteString, Long> watched, @Nullable Reply abortReply) {}
 
   private final WatchedKeys watched = new WatchedKeys();
   private final InputLimits limits;
@@ -73,13 +73,13 @@ final class MultiState {
     if (!open.add(command, limits.maxBytes() - watched.heapBytes())) {
       String error = limits.tooManyBytes("a MULTI may queue");
       Invocation first = open.commands().isEmpty() ? command : open.commands().getFirst();
-      open.spoil(abortBecauseOf(Reply.error(error)));
-      throw exceeded("exec", first, error);
+      open.markAborted(execAbortError(Reply.error(error)));
+      throw reportLimitExceeded("exec", first, error);
     }
     return Reply.QUEUED;
   }
 
-  private CommandError exceeded(String name, Invocation command, String error) {
+  private CommandError reportLimitExceeded(String name, Invocation command, String error) {
     ByteString key = command.keys().isEmpty() ? ByteString.EMPTY : command.keys().getFirst();
     events.limitExceeded(RedisLimit.MEMORY, name, key, error);
     return new CommandError(error);
@@ -89,8 +89,9 @@ final class MultiState {
     if (queue == null) {
       throw new CommandError("ERR EXEC without MULTI");
     }
-    Reply abort = queue.abort() == null && watched.hasFailed() ? Reply.NULL_ARRAY : queue.abort();
-    Exec exec = new Exec(queue, watched.revisions(), abort);
+    Reply abortReply =
+        queue.abortError() == null && watched.hasFailed() ? Reply.NULL_ARRAY : queue.abortError();
+    Exec exec = new Exec(queue, watched.revisions(), abortReply);
     end();
     return exec;
   }
@@ -112,13 +113,13 @@ final class MultiState {
    * Validates a WATCH. Throws {@link CommandError} if it is inside a MULTI or exceeds the limits on
    * watched keys.
    */
-  void check(Invocation watch) {
+  void checkWatch(Invocation watch) {
     if (queue != null) {
       throw new CommandError("ERR WATCH inside MULTI is not allowed");
     }
-    String error = watched.refusalOf(watch, limits);
+    String error = watched.rejectionReason(watch, limits);
     if (error != null) {
-      throw exceeded("watch", watch, error);
+      throw reportLimitExceeded("watch", watch, error);
     }
   }
 
@@ -132,9 +133,9 @@ final class MultiState {
   }
 
   /** Makes the next EXEC fail if the failed command is a WATCH outside a MULTI. */
-  void noteFailureOf(CommandSpec spec) {
+  void recordFailure(CommandSpec spec) {
     if (queue == null && spec.action() == SessionAction.WATCH) {
-      watched.noteFailedWatch();
+      watched.recordFailedWatch();
     }
   }
 
@@ -148,10 +149,10 @@ final class MultiState {
         && spec.action() == SessionAction.EXEC
         && error instanceof Reply.Failure failure) {
       end();
-      return abortBecauseOf(failure);
+      return execAbortError(failure);
     }
     if (queue != null) {
-      queue.spoil(PREVIOUS_ERRORS);
+      queue.markAborted(PREVIOUS_ERRORS);
     }
     return error;
   }
@@ -164,16 +165,16 @@ final class MultiState {
    */
   Reply rejectOversized(@Nullable CommandSpec spec, Reply.Failure error) {
     if (spec != null) {
-      noteFailureOf(spec);
+      recordFailure(spec);
     }
     if (queue == null) {
       return error;
     }
-    queue.spoil(abortBecauseOf(error));
+    queue.markAborted(execAbortError(error));
     return Reply.QUEUED;
   }
 
-  private static Reply abortBecauseOf(Reply.Failure failure) {
+  private static Reply execAbortError(Reply.Failure failure) {
     String reason = failure.text().toStringUtf8();
     return Reply.error(
         "EXECABORT Transaction discarded because of: "

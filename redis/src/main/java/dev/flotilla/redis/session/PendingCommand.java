@@ -22,7 +22,7 @@ public class PendingCommand {
   public final @Nullable CommandSpec spec;
 
   /** The command's name and arguments, or empty if the connection has dropped the command. */
-  public final List<ByteString> words;
+  public final List<ByteString> arguments;
 
   @Nullable PendingCommand next;
 
@@ -33,7 +33,7 @@ public class PendingCommand {
   boolean isBarrier;
 
   /** Whether the command is temporarily prevented from starting. */
-  boolean isHeld;
+  boolean isPaused;
 
   boolean isFromCache;
 
@@ -46,22 +46,22 @@ public class PendingCommand {
    * The reads that CLIENT TRACKING must register before the reply is sent, or null if there are
    * none left.
    */
-  SessionTracking.@Nullable Reads tracked;
+  SessionTracking.@Nullable Reads trackedReads;
 
   @Nullable Reply reply;
   @Nullable JobResult result;
   CommandOutcome outcome = CommandOutcome.ANSWERED;
 
-  public PendingCommand(@Nullable CommandSpec spec, List<ByteString> words) {
+  public PendingCommand(@Nullable CommandSpec spec, List<ByteString> arguments) {
     this.spec = spec;
-    this.words = words;
+    this.arguments = arguments;
   }
 
   /**
    * Makes the command fail with the given error instead of starting, which also aborts an open
    * MULTI.
    */
-  public final PendingCommand dropped(Reply error, boolean oversized) {
+  public final PendingCommand markDropped(Reply error, boolean oversized) {
     dropError = error;
     isOversized = oversized;
     return this;
@@ -87,7 +87,7 @@ public class PendingCommand {
     return spec != null && spec.action().changesSubscriptions();
   }
 
-  public final boolean onlyReads() {
+  public final boolean isReadOnly() {
     return spec != null && spec.has(CommandFlag.READONLY);
   }
 

@@ -43,7 +43,7 @@ final class PipelineState {
     pausedNanos = 0;
   }
 
-  void noteUseOfKeys() {
+  void recordKeyAccess() {
     hasUsedKeys = true;
     pipelineHasUsedKeys = true;
   }
@@ -60,7 +60,7 @@ final class PipelineState {
    * Returns whether the command must be refused with the rest of its pipeline. Subscription changes
    * are exempt, because they modify no data and the client needs their confirmation.
    */
-  boolean refuses(CommandSpec command) {
+  boolean mustRefuse(CommandSpec command) {
     return refused && command.needsCluster() && !command.action().changesSubscriptions();
   }
 
@@ -71,7 +71,7 @@ final class PipelineState {
    *
    * @param queued the number of commands in the open MULTI, or -1 if there is none
    */
-  boolean pauses(CommandSpec command, int queued) {
+  boolean tryPause(CommandSpec command, int queued) {
     boolean expectsToWait =
         command.has(CommandFlag.BLOCKING) || command.action().changesSubscriptions();
     boolean waitsLong = queued < 0 ? expectsToWait : queued >= LONG_MULTI_COMMANDS;
@@ -89,10 +89,10 @@ final class PipelineState {
    * commands may have taken effect. Because a pipeline may arrive in fragments, that is in general
    * certain only on a connection that has not accessed any key yet.
    *
-   * @param standsAlone true for a blocking command or a MULTI, which client libraries do not
-   *     pipeline with other commands
+   * @param sentAlone true for a blocking command or a MULTI, which client libraries do not pipeline
+   *     with other commands
    */
-  boolean shouldConnectAgain(boolean standsAlone) {
-    return !(standsAlone ? pipelineHasUsedKeys : hasUsedKeys);
+  boolean shouldReconnect(boolean sentAlone) {
+    return !(sentAlone ? pipelineHasUsedKeys : hasUsedKeys);
   }
 }

@@ -7,7 +7,7 @@ import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.resp.RespEncoder;
 import dev.flotilla.redis.resp.RespVersion;
 import dev.flotilla.redis.runtime.LoopLink;
-import dev.flotilla.redis.view.KeyRights;
+import dev.flotilla.redis.view.KeyPermissions;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -20,7 +20,7 @@ final class PushChannel implements Subscriber.Connection {
   private final LoopLink link;
   private final SessionPeer peer;
   private final CommandQueue queue;
-  private final Supplier<KeyRights> rights;
+  private final Supplier<KeyPermissions> permissions;
   private final AtomicLong bytesInMailbox = new AtomicLong();
 
   /** Whether arriving messages are dropped. Confined to the connection's event loop. */
@@ -31,22 +31,23 @@ final class PushChannel implements Subscriber.Connection {
    */
   private boolean overflowed;
 
-  PushChannel(LoopLink link, SessionPeer peer, CommandQueue queue, Supplier<KeyRights> rights) {
+  PushChannel(
+      LoopLink link, SessionPeer peer, CommandQueue queue, Supplier<KeyPermissions> permissions) {
     this.link = link;
     this.peer = peer;
     this.queue = queue;
-    this.rights = rights;
+    this.permissions = permissions;
   }
 
   void close() {
     closed = true;
   }
 
-  void send(Runnable onLoop) {
+  void send(Runnable task) {
     link.fromEngine()
         .execute(() -> {
           if (!closed) {
-            onLoop.run();
+            task.run();
           }
         });
   }
@@ -71,32 +72,32 @@ final class PushChannel implements Subscriber.Connection {
       bytesInMailbox.addAndGet(-bytes);
       write.accept(content);
       if (isLast || peer.unreadBytes() > Subscriber.MAX_UNREAD_BYTES) {
-        peer.disconnect(Subscriber.Fault.TOO_MUCH_UNREAD);
+        peer.disconnect(Subscriber.DisconnectReason.TOO_MUCH_UNREAD);
       }
     });
   }
 
   @Override
   public boolean mayRead(KeyInterval keys) {
-    return rights.get().mayRead(keys);
+    return permissions.get().mayRead(keys);
   }
 
   @Override
-  public void denied(ByteString key) {
-    send(() -> peer.denied(key, false));
+  public void onDenied(ByteString key) {
+    send(() -> peer.onDenied(key, false));
   }
 
   @Override
-  public void waiting() {
+  public void onWaiting() {
     send(() -> {
       if (!queue.block()) {
-        peer.disconnect(Subscriber.Fault.NOT_BEGUN);
+        peer.disconnect(Subscriber.DisconnectReason.SUBSCRIBE_TIMEOUT);
       }
     });
   }
 
   @Override
-  public void disconnect(Subscriber.Fault fault) {
-    send(() -> peer.disconnect(fault));
+  public void disconnect(Subscriber.DisconnectReason reason) {
+    send(() -> peer.disconnect(reason));
   }
 }

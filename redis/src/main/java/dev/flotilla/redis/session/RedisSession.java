@@ -9,7 +9,7 @@ import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.resp.RespVersion;
 import dev.flotilla.redis.runtime.CommandOutcome;
 import dev.flotilla.redis.runtime.EngineErrors;
-import dev.flotilla.redis.view.KeyRights;
+import dev.flotilla.redis.view.KeyPermissions;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -41,21 +41,26 @@ public final class RedisSession {
   /**
    * Creates a session.
    *
-   * @param rights supplies the client's current permissions; may be called from any thread
-   * @param readsStale whether the port that the client connected to allows slightly stale reads
+   * @param permissions supplies the client's current permissions; may be called from any thread
+   * @param allowStaleReads whether the port that the client connected to allows slightly stale
+   *     reads
    */
   public RedisSession(
-      SessionContext context, SessionPeer peer, Supplier<KeyRights> rights, boolean readsStale) {
+      SessionContext context,
+      SessionPeer peer,
+      Supplier<KeyPermissions> permissions,
+      boolean allowStaleReads) {
     this.context = context;
     this.peer = peer;
     this.multi = new MultiState(context.inputLimits(), context.events());
     this.queue = new CommandQueue(peer, this::advance);
-    Supplier<PushChannel> channels = () -> new PushChannel(context.link(), peer, queue, rights);
+    Supplier<PushChannel> channels =
+        () -> new PushChannel(context.link(), peer, queue, permissions);
     this.subscriptions = new SessionSubscriptions(context, queue, channels);
     this.tracking =
         new SessionTracking(context, peer, source, channels.get(), subscriptions::isSubscriber);
     this.dispatcher =
-        new CommandDispatcher(context, peer, rights, source, queue, multi, readsStale);
+        new CommandDispatcher(context, peer, permissions, source, queue, multi, allowStaleReads);
   }
 
   /** Queues a command, which does not start until {@link #advance} is called. */
@@ -68,16 +73,16 @@ public final class RedisSession {
     }
     queue.add(command);
     CommandSpec spec = command.spec;
-    if (spec == null || !spec.suitsCache() || !spec.accepts(command.words.size())) {
+    if (spec == null || !spec.isCacheable() || !spec.accepts(command.arguments.size())) {
       lastUncacheable = command.number;
     }
   }
 
   /** Keeps a queued command and later ones from starting, until the returned callback runs. */
-  public Runnable hold(PendingCommand command) {
-    command.isHeld = true;
+  public Runnable pause(PendingCommand command) {
+    command.isPaused = true;
     return () -> {
-      command.isHeld = false;
+      command.isPaused = false;
       advance();
     };
   }
@@ -92,8 +97,8 @@ public final class RedisSession {
 
   /** Refuses the rest of the pipeline and returns true, if all queued commands are reads. */
   public boolean refuseRestIfReadOnly() {
-    for (PendingCommand each = queue.head(); each != null; each = each.next) {
-      if (!each.onlyReads()) {
+    for (PendingCommand queued = queue.head(); queued != null; queued = queued.next) {
+      if (!queued.isReadOnly()) {
         return false;
       }
     }
@@ -158,7 +163,7 @@ public final class RedisSession {
   }
 
   /** Returns the estimated memory of the open MULTI and the watched keys. */
-  public long keptBytes() {
+  public long retainedBytes() {
     return multi.heapBytes();
   }
 
@@ -166,7 +171,7 @@ public final class RedisSession {
    * Updates this connection's usage of the balancer-wide memory budget for large commands and
    * replies.
    */
-  public void holdLargeMemory(long inputBytes, long replyBytes) {
+  public void setLargeMemoryUsage(long inputBytes, long replyBytes) {
     if (inputBytes + replyBytes + largeBytes > 0) {
       source.largeInputBytes = inputBytes;
       context.largeMemory().addConnectionBytes(inputBytes + replyBytes - largeBytes);
@@ -178,11 +183,11 @@ public final class RedisSession {
    * Returns whether reading a command or MULTI of this size must pause, because other large
    * commands or replies are using the memory.
    */
-  public boolean pausesInput(long bytes) {
-    return context.largeMemory().pausesInput(bytes);
+  public boolean shouldPauseInput(long bytes) {
+    return context.largeMemory().shouldPauseInput(bytes);
   }
 
-  public int unanswered() {
+  public int pendingCount() {
     return queue.size();
   }
 
@@ -208,13 +213,13 @@ public final class RedisSession {
   }
 
   private boolean sendReply() {
-    tracking.registerAnswered(queue);
-    PendingCommand answered = queue.poll();
-    if (answered != null) {
-      dispatcher.noteReply(answered);
-      peer.reply(answered);
+    tracking.registerCompleted(queue);
+    PendingCommand completed = queue.poll();
+    if (completed != null) {
+      dispatcher.recordReply(completed);
+      peer.reply(completed);
     }
-    return answered != null;
+    return completed != null;
   }
 
   private boolean startNext() {
@@ -224,22 +229,22 @@ public final class RedisSession {
     }
     CommandSpec spec = command.spec;
     Reply dropError = command.dropError;
-    if (dropError == null && spec != null && spec.accepts(command.words.size())) {
+    if (dropError == null && spec != null && spec.accepts(command.arguments.size())) {
       return tryToStart(command, spec);
     }
     queue.start(command);
     if (command.isOversized && dropError instanceof Reply.Failure failure) {
-      queue.answer(command, multi.rejectOversized(spec, failure), CommandOutcome.REJECTED);
+      queue.complete(command, multi.rejectOversized(spec, failure), CommandOutcome.REJECTED);
     } else if (dropError != null) {
       reject(command, null, dropError);
     } else {
-      reject(command, spec, context.table().refusal(command.words));
+      reject(command, spec, context.table().invalidCallError(command.arguments));
     }
     return true;
   }
 
   private void reject(PendingCommand command, @Nullable CommandSpec spec, Reply reply) {
-    queue.answer(command, multi.reject(spec, reply), CommandOutcome.insteadOfRunning(reply));
+    queue.complete(command, multi.reject(spec, reply), CommandOutcome.ofUnexecuted(reply));
   }
 
   private boolean tryToStart(PendingCommand command, CommandSpec spec) {
@@ -257,8 +262,8 @@ public final class RedisSession {
       return false;
     }
     Reply refusal =
-        queue.pipeline.refuses(spec) ? EngineErrors.WITHDRAWN : peer.admit(spec, command);
-    if (source.isClosed() || (refusal != null && avoidsError(command, spec, refusal))) {
+        queue.pipeline.mustRefuse(spec) ? EngineErrors.PIPELINE_REFUSED : peer.admit(spec, command);
+    if (source.isClosed() || (refusal != null && trySuppressError(command, spec, refusal))) {
       return false;
     }
     queue.start(command);
@@ -266,23 +271,23 @@ public final class RedisSession {
       queue.makeBarrier(command);
     }
     if (refusal == null && subscriptions.isSubscriber() && peer.version() == RespVersion.RESP2) {
-      refusal = PubSubCommands.whileSubscribed(spec, command.words);
+      refusal = PubSubCommands.replyWhileSubscribed(spec, command.arguments);
     }
     if (refusal != null) {
-      multi.noteFailureOf(spec);
+      multi.recordFailure(spec);
       reject(command, spec, refusal);
     } else if (cached) {
       dispatcher.addRead(command, spec);
     } else if (joinsMulti) {
       dispatcher.addToMulti(command, spec, local);
     } else if (local) {
-      dispatcher.answerLater(command, peer.runLocal(spec, command.words));
+      dispatcher.completeAsync(command, peer.runLocal(spec, command.arguments));
     } else if (command.changesSubscriptions()) {
       subscriptions.change(command, spec);
     } else {
       dispatcher.start(command, spec, queue.size() == 1 && tracking.mode() == null);
     }
-    tracking.started(command, spec, local || multi.isOpen());
+    tracking.onStarted(command, spec, local || multi.isOpen());
     return true;
   }
 
@@ -290,24 +295,24 @@ public final class RedisSession {
    * Delays the command or disconnects, if the client could not cope with a transient error. Returns
    * whether the error must be suppressed.
    */
-  private boolean avoidsError(PendingCommand command, CommandSpec spec, Reply error) {
-    if (!EngineErrors.isTransient(error) || queue.pipeline.refuses(spec)) {
+  private boolean trySuppressError(PendingCommand command, CommandSpec spec, Reply error) {
+    if (!EngineErrors.isTransient(error) || queue.pipeline.mustRefuse(spec)) {
       return false;
     }
-    if (!source.hasEndedInput() && queue.pipeline.pauses(spec, multi.queued())) {
-      Runnable release = hold(command);
+    if (!source.hasEndedInput() && queue.pipeline.tryPause(spec, multi.queued())) {
+      Runnable resume = pause(command);
       Runnable retry =
           () -> {
             if (source.hasEndedInput()) {
               queue.pipeline.refuse();
             }
-            release.run();
+            resume.run();
           };
       context.environment().after(PipelineState.PAUSE_NANOS, context.link().loop(), retry);
     } else if (command.changesSubscriptions() && !multi.isOpen()) {
-      command.isHeld = true;
-      peer.disconnect(Subscriber.Fault.NOT_BEGUN);
+      command.isPaused = true;
+      peer.disconnect(Subscriber.DisconnectReason.SUBSCRIBE_TIMEOUT);
     }
-    return command.isHeld;
+    return command.isPaused;
   }
 }

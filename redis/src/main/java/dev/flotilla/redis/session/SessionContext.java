@@ -45,7 +45,7 @@ public record SessionContext(
     TrackedKeys trackedKeys) {
 
   /** Starts asynchronous work on the engine loop, after this loop's earlier messages. */
-  <T> CompletableFuture<T> askEngine(Supplier<CompletableFuture<T>> work) {
+  <T> CompletableFuture<T> callOnEngine(Supplier<CompletableFuture<T>> work) {
     CompletableFuture<Boolean> arrived = new CompletableFuture<>();
     CompletableFuture<T> result = arrived.thenCompose(_ -> work.get());
     link.toEngine().execute(() -> arrived.complete(true));

@@ -36,7 +36,7 @@ public interface SessionPeer {
   /**
    * Sends the reply of the oldest command, which has just been removed from the session's queue.
    */
-  void reply(PendingCommand answered);
+  void reply(PendingCommand command);
 
   /** Sends an out-of-band push message. */
   void push(Reply message);
@@ -45,7 +45,7 @@ public interface SessionPeer {
   long unreadBytes();
 
   /** Reports that a command was denied for lack of permission on this key or key prefix. */
-  void denied(ByteString key, boolean write);
+  void onDenied(ByteString key, boolean write);
 
   /** Reports that the oldest command is blocked. Returns false if too many clients are blocked. */
   boolean beginWaiting();
@@ -53,7 +53,7 @@ public interface SessionPeer {
   void endWaiting();
 
   /** Closes the connection. A pending subscription change gets no reply. */
-  void disconnect(Subscriber.Fault fault);
+  void disconnect(Subscriber.DisconnectReason reason);
 
   RespVersion version();
 

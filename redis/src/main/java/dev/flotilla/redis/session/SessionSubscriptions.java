@@ -13,20 +13,21 @@ import org.jspecify.annotations.Nullable;
  * on the engine loop (the one event loop that owns all subscriptions).
  */
 final class SessionSubscriptions {
-  private record Remote(PushChannel channel, Subscriber subscriber) {}
+  private record EngineSide(PushChannel channel, Subscriber subscriber) {}
 
   /** The subscription counts as of the last confirmation. */
   Subscriber.Counts counts = Subscriber.Counts.NONE;
 
   private final SessionContext context;
   private final CommandQueue queue;
-  private final Supplier<PushChannel> channels;
-  private @Nullable Remote remote;
+  private final Supplier<PushChannel> channelFactory;
+  private @Nullable EngineSide engineSide;
 
-  SessionSubscriptions(SessionContext context, CommandQueue queue, Supplier<PushChannel> channels) {
+  SessionSubscriptions(
+      SessionContext context, CommandQueue queue, Supplier<PushChannel> channelFactory) {
     this.context = context;
     this.queue = queue;
-    this.channels = channels;
+    this.channelFactory = channelFactory;
   }
 
   boolean isSubscriber() {
@@ -34,32 +35,32 @@ final class SessionSubscriptions {
   }
 
   void change(PendingCommand command, CommandSpec spec) {
-    if (remote == null) {
-      PushChannel channel = channels.get();
-      remote = new Remote(channel, new Subscriber(context.broker(), channel));
+    if (engineSide == null) {
+      PushChannel channel = channelFactory.get();
+      engineSide = new EngineSide(channel, new Subscriber(context.broker(), channel));
     }
-    Remote to = remote;
-    Consumer<Reply> onEngine =
+    EngineSide target = engineSide;
+    Consumer<Reply> onReply =
         reply -> {
-          Subscriber.Counts after = to.subscriber.counts();
-          to.channel.send(() -> confirm(command, reply, after));
+          Subscriber.Counts newCounts = target.subscriber.counts();
+          target.channel.send(() -> confirm(command, reply, newCounts));
         };
     var change =
-        new Subscriber.Change(spec, command.words, command.number, queue.lastNumber(), onEngine);
-    context.link().toEngine().execute(() -> to.subscriber.submit(change));
+        new Subscriber.Change(spec, command.arguments, command.number, queue.lastNumber(), onReply);
+    context.link().toEngine().execute(() -> target.subscriber.submit(change));
   }
 
-  private void confirm(PendingCommand command, Reply reply, Subscriber.Counts after) {
-    counts = after;
-    queue.answer(command, reply, CommandOutcome.insteadOfRunning(reply));
+  private void confirm(PendingCommand command, Reply reply, Subscriber.Counts newCounts) {
+    counts = newCounts;
+    queue.complete(command, reply, CommandOutcome.ofUnexecuted(reply));
   }
 
   /** Ends all subscriptions without a confirmation. No further message is delivered. */
   void close() {
-    if (remote != null) {
-      remote.channel.close();
-      context.link().toEngine().executeAndFlush(remote.subscriber::close);
-      remote = null;
+    if (engineSide != null) {
+      engineSide.channel.close();
+      context.link().toEngine().executeAndFlush(engineSide.subscriber::close);
+      engineSide = null;
       counts = Subscriber.Counts.NONE;
     }
   }

@@ -34,14 +34,15 @@ public final class SessionTracking implements InvalidationInbox {
    * @param clock the logical clock (a count of key changes) when the command started
    * @param fromCache collects the keys served from the cache, each with the revision of its last
    *     change
-   * @param chosen whether CLIENT CACHING preceded the command
+   * @param cachingOverride whether CLIENT CACHING preceded the command
    */
-  record Reads(long clock, Map<ByteString, Long> fromCache, boolean chosen, boolean isExec) {}
+  record Reads(
+      long clock, Map<ByteString, Long> fromCache, boolean cachingOverride, boolean isExec) {}
 
   private static final Reply INVALIDATE = Reply.bulk("invalidate");
   private static final Reply MESSAGE = Reply.bulk("message");
   private static final Reply CHANNEL = Reply.bulk("__redis__:invalidate");
-  private static final Reply BROKEN = Reply.bulk("tracking-redir-broken");
+  private static final Reply REDIRECT_BROKEN = Reply.bulk("tracking-redir-broken");
 
   /** The clock value for a MULTI that started with tracking off, and may turn it on. */
   private static final long UNTRACKED = -1;
@@ -54,7 +55,7 @@ public final class SessionTracking implements InvalidationInbox {
   private @Nullable Tracker tracker;
   private @Nullable TrackingMode mode;
   private Tracker.@Nullable Redirect redirect;
-  private boolean chosen;
+  private boolean cachingOverride;
   private long lastRegistered;
 
   SessionTracking(
@@ -83,17 +84,19 @@ public final class SessionTracking implements InvalidationInbox {
    * Turns tracking on, or changes its mode. The future completes when the watch for key changes is
    * live, or the wait for it has timed out.
    */
-  public CompletableFuture<Boolean> turnOn(TrackingMode next, Tracker.@Nullable Redirect to) {
+  public CompletableFuture<Boolean> turnOn(
+      TrackingMode newMode, Tracker.@Nullable Redirect newRedirect) {
     if (source.isClosed()) {
       return CompletableFuture.completedFuture(false);
     }
-    Tracker on = tracker != null ? tracker : new Tracker(context.trackedKeys(), this, next);
-    tracker = on;
-    mode = next;
-    redirect = to;
-    return context.askEngine(() -> {
-      on.start(next, to);
-      source.setTracking(true, on.mark());
+    Tracker activeTracker =
+        tracker != null ? tracker : new Tracker(context.trackedKeys(), this, newMode);
+    tracker = activeTracker;
+    mode = newMode;
+    redirect = newRedirect;
+    return context.callOnEngine(() -> {
+      activeTracker.start(newMode, newRedirect);
+      source.setTracking(true, activeTracker.originTag());
       return context.trackedKeys().awaitWatch();
     });
   }
@@ -106,79 +109,79 @@ public final class SessionTracking implements InvalidationInbox {
     tracker = null;
     mode = null;
     redirect = null;
-    chosen = false;
+    cachingOverride = false;
   }
 
   /**
    * Implements CLIENT CACHING: overrides the default of OPTIN or OPTOUT for the next command or
    * MULTI.
    */
-  public void chooseNext() {
-    chosen = true;
+  public void setCachingOverride() {
+    cachingOverride = true;
   }
 
-  public boolean isNextChosen() {
-    return chosen;
+  public boolean hasCachingOverride() {
+    return cachingOverride;
   }
 
   /**
    * Prepares to track the reads of a command that has just started.
    *
-   * @param keepsChoice whether a preceding CLIENT CACHING stays in effect, because the command only
-   *     concerns the connection or leaves a MULTI open
+   * @param keepsOverride whether a preceding CLIENT CACHING stays in effect, because the command
+   *     only concerns the connection or leaves a MULTI open
    */
-  void started(PendingCommand command, CommandSpec spec, boolean keepsChoice) {
+  void onStarted(PendingCommand command, CommandSpec spec, boolean keepsOverride) {
     boolean isExec = spec.action() == SessionAction.EXEC;
     if (tracker != null || (isExec && command.isBarrier)) {
       long clock = tracker == null ? UNTRACKED : context.trackedKeys().clock();
-      command.tracked = new Reads(clock, new LinkedHashMap<>(), chosen, isExec);
-      chosen &= keepsChoice;
+      command.trackedReads = new Reads(clock, new LinkedHashMap<>(), cachingOverride, isExec);
+      cachingOverride &= keepsOverride;
     }
   }
 
   /** Registers the keys of the completed commands at the head of the queue, in order. */
-  void registerAnswered(CommandQueue queue) {
+  void registerCompleted(CommandQueue queue) {
     PendingCommand command = queue.head();
     while (command != null
-        && command.tracked != null
+        && command.trackedReads != null
         && command.reply != null
         && command.number > lastRegistered) {
       lastRegistered = command.number;
-      register(queue, command, command.tracked);
+      register(queue, command, command.trackedReads);
       command = command.next;
     }
   }
 
   private void register(CommandQueue queue, PendingCommand command, Reads reads) {
     // CLIENT CACHING inside a MULTI runs after the commit.
-    boolean chosenInside = reads.isExec && chosen;
-    chosen &= !chosenInside;
+    boolean overrideInMulti = reads.isExec && cachingOverride;
+    cachingOverride &= !overrideInMulti;
     JobResult result = command.result;
-    Tracker on = tracker;
-    if (on == null || mode == null || (result == null && !command.isFromCache)) {
-      command.tracked = null;
+    Tracker activeTracker = tracker;
+    if (activeTracker == null || mode == null || (result == null && !command.isFromCache)) {
+      command.trackedReads = null;
       return;
     }
-    boolean wanted =
-        switch (mode.choice()) {
+    boolean shouldTrack =
+        switch (mode.scope()) {
           case ALL_READS, BROADCAST -> true;
-          case OPT_IN -> reads.chosen || chosenInside;
-          case OPT_OUT -> !reads.chosen;
+          case OPT_IN -> reads.cachingOverride || overrideInMulti;
+          case OPT_OUT -> !reads.cachingOverride;
         };
     Map<ByteString, Long> read = result == null ? reads.fromCache : result.keysRead();
     Map<ByteString, Long> changed = result == null ? Map.of() : result.keysChanged();
     Runnable sendReply =
         () -> {
-          command.tracked = null;
-          queue.answer(command, command.reply(), command.outcome);
+          command.trackedReads = null;
+          queue.complete(command, command.reply(), command.outcome);
         };
     Runnable onEngine =
         () -> {
           channel.send(sendReply);
           if (reads.clock == UNTRACKED) {
-            on.forgetAll();
+            activeTracker.invalidateAll();
           } else {
-            on.replied(reads.clock, wanted ? read : Map.of(), changed);
+            activeTracker.onReply(reads.clock, shouldTrack ? read : Map.of(), changed);
           }
         };
     context.link().toEngine().execute(onEngine);
@@ -210,7 +213,7 @@ public final class SessionTracking implements InvalidationInbox {
   @Override
   public void redirectBroken(long id) {
     channel.push(
-        new Reply.Push(List.of(BROKEN, Reply.integer(id))),
+        new Reply.Push(List.of(REDIRECT_BROKEN, Reply.integer(id))),
         message -> {
           if (peer.version() == RespVersion.RESP3) {
             peer.push(message);

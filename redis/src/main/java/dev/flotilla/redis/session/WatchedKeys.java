@@ -22,7 +22,7 @@ final class WatchedKeys {
    * Returns the error message if this WATCH would exceed the limits on watched keys, and null
    * otherwise.
    */
-  @Nullable String refusalOf(Invocation watch, InputLimits limits) {
+  @Nullable String rejectionReason(Invocation watch, InputLimits limits) {
     if (revisions.size() + watch.keys().size() > limits.maxKeys()) {
       return limits.tooManyKeys("a connection may watch");
     }
@@ -44,7 +44,7 @@ final class WatchedKeys {
    * Records a failed WATCH. The client may ignore the error, so its next EXEC must fail rather than
    * run unprotected.
    */
-  void noteFailedWatch() {
+  void recordFailedWatch() {
     failed = true;
   }
 

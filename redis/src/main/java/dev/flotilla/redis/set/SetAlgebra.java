@@ -106,7 +106,7 @@ final class SetAlgebra {
 
   private static CommandHandler returning(Operation operation) {
     return (context, arguments) ->
-        Members.reply(operation.apply(context, arguments.subList(1, arguments.size())));
+        SetReplies.reply(operation.apply(context, arguments.subList(1, arguments.size())));
   }
 
   private static CommandHandler storing(Operation operation) {
@@ -132,11 +132,11 @@ final class SetAlgebra {
       limit = options.expect("LIMIT").integer(0, Long.MAX_VALUE, "ERR LIMIT can't be negative");
     }
     List<TreeMembers> sets = open(context, keys);
-    long most = limit == 0 ? Long.MAX_VALUE : limit;
+    long maxCount = limit == 0 ? Long.MAX_VALUE : limit;
     return Reply.integer(
         sets.size() == 1
-            ? Math.min(most, sets.getFirst().size())
-            : intersection(context, sets, most).size());
+            ? Math.min(maxCount, sets.getFirst().size())
+            : intersection(context, sets, maxCount).size());
   }
 
   /** Checks the type of every key, and opens a key that is named twice only once. */

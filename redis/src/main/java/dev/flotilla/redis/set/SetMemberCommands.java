@@ -133,14 +133,14 @@ public final class SetMemberCommands {
     }
     long count = arguments.size() == 2 ? 1 : Arguments.count(arguments.get(2));
     TreeMembers set = open(context, arguments);
-    List<ByteString> picked = set.pick(context.random(), count);
+    List<ByteString> picked = set.sample(context.random(), count);
     if (count >= set.size()) {
       set.clear();
     } else {
       picked.forEach(set::remove);
     }
     set.save();
-    return arguments.size() == 2 ? first(picked) : Members.reply(picked);
+    return arguments.size() == 2 ? first(picked) : SetReplies.reply(picked);
   }
 
   private static Reply smove(CommandContext context, List<ByteString> arguments) {
@@ -158,9 +158,9 @@ public final class SetMemberCommands {
     if (!source.remove(member) && !source.incomplete()) {
       return Reply.ZERO;
     }
-    context.report(arguments.get(1), KeyEvent.SREM);
+    context.notifyKeyEvent(arguments.get(1), KeyEvent.SREM);
     if (destination.add(member)) {
-      context.report(arguments.get(2), KeyEvent.SADD);
+      context.notifyKeyEvent(arguments.get(2), KeyEvent.SADD);
     }
     source.save();
     destination.save();
@@ -185,7 +185,7 @@ public final class SetMemberCommands {
   }
 
   private static Reply smembers(CommandContext context, List<ByteString> arguments) {
-    return Members.reply(open(context, arguments).all());
+    return SetReplies.reply(open(context, arguments).all());
   }
 
   private static Reply srandmember(CommandContext context, List<ByteString> arguments) {
@@ -196,7 +196,7 @@ public final class SetMemberCommands {
         arguments.size() == 2
             ? 1
             : Arguments.integer(arguments.get(2), -Long.MAX_VALUE, Long.MAX_VALUE);
-    List<ByteString> picked = open(context, arguments).pick(context.random(), count);
+    List<ByteString> picked = open(context, arguments).sample(context.random(), count);
     return arguments.size() == 2 ? first(picked) : Reply.bulks(picked);
   }
 
@@ -205,7 +205,7 @@ public final class SetMemberCommands {
     TreeMembers set = open(context, arguments);
     return scan.reply(
         set,
-        (cursor, count) -> Members.ordered(set.scan(cursor, count)),
+        (cursor, count) -> SetReplies.ordered(set.scan(cursor, count)),
         Function.identity(),
         null);
   }

@@ -24,7 +24,7 @@ public final class SortCommands {
         .add(
             "SORT" + SYNTAX + " [STORE destination]",
             -2,
-            new KeyPositions.FirstAndStored(2, List.of("STORE"), SortCommands::values),
+            new KeyPositions.FirstAndStored(2, List.of("STORE"), SortCommands::optionArgumentCount),
             "Returns or stores the sorted elements of a list, a set or a sorted set.",
             (context, arguments) -> Sorting.run(context, arguments, true),
             WRITE,
@@ -33,13 +33,13 @@ public final class SortCommands {
         .add(
             "SORT_RO" + SYNTAX,
             -2,
-            new KeyPositions.FirstAndStored(2, List.of(), SortCommands::values),
+            new KeyPositions.FirstAndStored(2, List.of(), SortCommands::optionArgumentCount),
             "Returns the sorted elements of a list, a set or a sorted set.",
             (context, arguments) -> Sorting.run(context, arguments, false),
             READONLY);
   }
 
-  private static int values(String option) {
+  private static int optionArgumentCount(String option) {
     return switch (option) {
       case "BY", "GET" -> 1;
       case "LIMIT" -> 2;

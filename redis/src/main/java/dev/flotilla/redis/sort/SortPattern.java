@@ -25,21 +25,21 @@ final class SortPattern {
    * The index of the first {@code *}, or -1 if there is none, in which case the pattern refers to
    * no key.
    */
-  private final int star;
+  private final int starIndex;
 
   private final int keyEnd;
 
   SortPattern(ByteString text) {
-    String letters = text.toString(StandardCharsets.ISO_8859_1);
+    String chars = text.toString(StandardCharsets.ISO_8859_1);
     this.text = text;
-    this.isElement = letters.equals("#");
-    this.star = letters.indexOf('*');
-    int arrow = letters.indexOf("->", star + 1);
+    this.isElement = chars.equals("#");
+    this.starIndex = chars.indexOf('*');
+    int arrow = chars.indexOf("->", starIndex + 1);
     this.keyEnd = arrow < 0 || arrow + 2 == text.size() ? text.size() : arrow;
   }
 
-  boolean namesKeys() {
-    return star >= 0;
+  boolean referencesKeys() {
+    return starIndex >= 0;
   }
 
   /**
@@ -49,7 +49,7 @@ final class SortPattern {
    * @throws CommandError if the client may not read the key
    */
   @Nullable ByteString valueFor(CommandContext context, ByteString element) {
-    if (!namesKeys()) {
+    if (!referencesKeys()) {
       return isElement ? element : null;
     }
     int keyBytes = keyEnd - 1 + element.size();
@@ -57,14 +57,14 @@ final class SortPattern {
       return null;
     }
     ByteString key =
-        text.substring(0, star).concat(element).concat(text.substring(star + 1, keyEnd));
+        text.substring(0, starIndex).concat(element).concat(text.substring(starIndex + 1, keyEnd));
     if (keyEnd == text.size()) {
       Item item = context.get(key);
       return item != null && item.knownType() == KeyType.STRING ? item.value() : null;
     }
     context.charge(text.size());
     ItemSummary found = context.peek(key);
-    return found != null && found.type().known() == KeyType.HASH
+    return found != null && found.type().requireKnown() == KeyType.HASH
         ? LiveHashes.open(context, key).get(text.substring(keyEnd + 2))
         : null;
   }

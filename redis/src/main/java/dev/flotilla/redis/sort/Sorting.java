@@ -31,21 +31,21 @@ final class Sorting {
    */
   private static final int ELEMENT_COST = 64;
 
-  private static final Comparator<ByteString> BYTES =
+  private static final Comparator<ByteString> BYTE_ORDER =
       ByteString.unsignedLexicographicalComparator();
 
   /** An element with its sort key. Elements with equal numbers are ordered by {@code text}. */
-  private record Weighed(ByteString element, double number, @Nullable ByteString text) {}
+  private record SortItem(ByteString element, double number, @Nullable ByteString text) {}
 
-  private static final Comparator<Weighed> ASCENDING =
-      Comparator.comparingDouble(Weighed::number)
-          .thenComparing(Weighed::text, Comparator.nullsFirst(BYTES));
+  private static final Comparator<SortItem> ASCENDING =
+      Comparator.comparingDouble(SortItem::number)
+          .thenComparing(SortItem::text, Comparator.nullsFirst(BYTE_ORDER));
 
   private final CommandContext context;
-  private final List<SortPattern> gets = new ArrayList<>();
-  private SortPattern by = SortPattern.ELEMENT;
+  private final List<SortPattern> getPatterns = new ArrayList<>();
+  private SortPattern byPattern = SortPattern.ELEMENT;
   private @Nullable ByteString destination;
-  private boolean keepsOrder;
+  private boolean skipSorting;
   private boolean descending;
   private boolean alphabetical;
   private long offset;
@@ -57,24 +57,24 @@ final class Sorting {
 
   static Reply run(CommandContext context, List<ByteString> arguments, boolean mayStore) {
     Sorting sorting = new Sorting(context);
-    sorting.read(new Options(arguments, 2), mayStore);
-    return sorting.answer(sorting.select(arguments.get(1)));
+    sorting.parseOptions(new Options(arguments, 2), mayStore);
+    return sorting.replyOrStore(sorting.select(arguments.get(1)));
   }
 
-  private void read(Options options, boolean mayStore) {
+  private void parseOptions(Options options, boolean mayStore) {
     while (options.hasNext()) {
       switch (options.keyword()) {
         case "ASC" -> descending = false;
         case "DESC" -> descending = true;
         case "ALPHA" -> alphabetical = true;
-        case "GET" -> gets.add(new SortPattern(options.next()));
+        case "GET" -> getPatterns.add(new SortPattern(options.next()));
         case "LIMIT" -> {
           offset = Math.max(0, options.require(2).integer());
           count = options.integer();
         }
         case "BY" -> {
-          by = new SortPattern(options.next());
-          keepsOrder |= !by.namesKeys();
+          byPattern = new SortPattern(options.next());
+          skipSorting |= !byPattern.referencesKeys();
         }
         case "STORE" -> {
           if (!mayStore) {
@@ -85,8 +85,8 @@ final class Sorting {
         default -> throw Errors.syntax();
       }
     }
-    if (gets.isEmpty()) {
-      gets.add(SortPattern.ELEMENT);
+    if (getPatterns.isEmpty()) {
+      getPatterns.add(SortPattern.ELEMENT);
     }
   }
 
@@ -98,10 +98,10 @@ final class Sorting {
       case ZSET -> select(TreeZSet.open(context, key), TreeZSet.Scored::member);
       case SET -> {
         // A set has no defined order, so Redis sorts it alphabetically if the result may be stored.
-        if (keepsOrder && (destination != null || context.inScript())) {
-          keepsOrder = false;
+        if (skipSorting && (destination != null || context.inScript())) {
+          skipSorting = false;
           alphabetical = true;
-          by = SortPattern.ELEMENT;
+          byPattern = SortPattern.ELEMENT;
         }
         yield select(TreeMembers.open(context, key), member -> member);
       }
@@ -111,7 +111,7 @@ final class Sorting {
 
   private <T> List<ByteString> select(StoredCollection<T> source, Function<T, ByteString> element) {
     IndexRange all = IndexRange.between(0, source.size());
-    IndexRange range = keepsOrder ? limited(all, descending) : all;
+    IndexRange range = skipSorting ? applyLimit(all, descending) : all;
     context.limits().requireElements(range.length(), 0);
     context.charge(range.length() * ELEMENT_COST);
     List<ByteString> elements =
@@ -119,40 +119,40 @@ final class Sorting {
     if (source.incomplete()) {
       throw NotReadYet.INSTANCE;
     }
-    if (keepsOrder) {
+    if (skipSorting) {
       return descending ? elements.reversed() : elements;
     }
-    IndexRange wanted = limited(all, false);
+    IndexRange wanted = applyLimit(all, false);
     return sorted(elements).subList((int) wanted.from(), (int) wanted.to()).stream()
-        .map(Weighed::element)
+        .map(SortItem::element)
         .toList();
   }
 
-  private IndexRange limited(IndexRange all, boolean backwards) {
+  private IndexRange applyLimit(IndexRange all, boolean backwards) {
     IndexRange rest = all.skip(offset, backwards);
     return count < 0 ? rest : rest.take(count, backwards);
   }
 
-  private List<Weighed> sorted(List<ByteString> elements) {
-    List<Weighed> weighed = new ArrayList<>(elements.size());
+  private List<SortItem> sorted(List<ByteString> elements) {
+    List<SortItem> items = new ArrayList<>(elements.size());
     long bytes = 0;
     for (ByteString element : elements) {
-      ByteString weight = by.valueFor(context, element);
+      ByteString weight = byPattern.valueFor(context, element);
       bytes += weight == null ? 0 : weight.size();
       context.limits().requireElements(0, bytes);
-      weighed.add(
+      items.add(
           alphabetical
-              ? new Weighed(element, 0, weight)
-              : new Weighed(element, weight == null ? 0 : number(weight), element));
+              ? new SortItem(element, 0, weight)
+              : new SortItem(element, weight == null ? 0 : number(weight), element));
     }
-    weighed.sort(descending ? ASCENDING.reversed() : ASCENDING);
-    return weighed;
+    items.sort(descending ? ASCENDING.reversed() : ASCENDING);
+    return items;
   }
 
   private static double number(ByteString text) {
-    OptionalLong whole = Integers.parse(text);
-    if (whole.isPresent()) {
-      return (double) whole.getAsLong();
+    OptionalLong integer = Integers.parse(text);
+    if (integer.isPresent()) {
+      return (double) integer.getAsLong();
     }
     // Adding 0.0 normalizes -0.0 to 0.0.
     return 0.0
@@ -161,14 +161,14 @@ final class Sorting {
                 () -> new CommandError("ERR One or more scores can't be converted into double"));
   }
 
-  private Reply answer(List<ByteString> elements) {
-    long size = (long) elements.size() * gets.size();
+  private Reply replyOrStore(List<ByteString> elements) {
+    long size = (long) elements.size() * getPatterns.size();
     context.limits().requireElements(size, 0);
     context.charge(size * ELEMENT_COST);
     List<@Nullable ByteString> values = new ArrayList<>((int) size);
     long bytes = 0;
     for (ByteString element : elements) {
-      for (SortPattern get : gets) {
+      for (SortPattern get : getPatterns) {
         ByteString value = get.valueFor(context, element);
         bytes += value == null ? 0 : value.size();
         context.limits().requireElements(0, bytes);

@@ -10,7 +10,7 @@ import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.Errors;
 import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.resp.Reply;
-import dev.flotilla.redis.stream.OpenGroup.Gain;
+import dev.flotilla.redis.stream.OpenGroup.Delivery;
 import dev.flotilla.redis.tree.GroupConsumers.Consumer;
 import dev.flotilla.redis.tree.PendingEntries.Pending;
 import dev.flotilla.redis.tree.TreeStream;
@@ -26,7 +26,7 @@ final class ClaimCommands {
   private static final long MAX_COUNT = Long.MAX_VALUE / 16;
 
   /** The number of pending entries that XAUTOCLAIM examines for each entry that it may claim. */
-  private static final int ATTEMPTS = 10;
+  private static final int ATTEMPTS_FACTOR = 10;
 
   private ClaimCommands() {}
 
@@ -41,7 +41,7 @@ final class ClaimCommands {
             ClaimCommands::xclaim,
             WRITE,
             FAST,
-            OpenGroup.LEVEL)
+            OpenGroup.REQUIRED_FEATURE_LEVEL)
         .add(
             "XAUTOCLAIM key group consumer min-idle-time start [COUNT count] [JUSTID]",
             -6,
@@ -50,7 +50,7 @@ final class ClaimCommands {
             ClaimCommands::xautoclaim,
             WRITE,
             FAST,
-            OpenGroup.LEVEL);
+            OpenGroup.REQUIRED_FEATURE_LEVEL);
   }
 
   /** The options of one claiming command, and the entries that it has claimed so far. */
@@ -67,27 +67,28 @@ final class ClaimCommands {
     long deliveries = -1;
 
     boolean onlyIds;
-    private final StreamNews news;
+    private final StreamReplyBuilder replyBuilder;
 
     Claim(JobLimits limits, long now, long minIdleMillis) {
       this.now = now;
       this.minIdleMillis = minIdleMillis;
       this.deliveredAtMillis = now;
-      news = new StreamNews(limits);
+      replyBuilder = new StreamReplyBuilder(limits);
     }
 
     boolean isIdle(Pending entry) {
       return minIdleMillis <= 0 || now - entry.deliveredAtMillis() >= minIdleMillis;
     }
 
-    void take(OpenGroup group, Consumer consumer, TreeStream.Item entry, long deliveriesBefore) {
+    void claimEntry(
+        OpenGroup group, Consumer consumer, TreeStream.Item entry, long deliveriesBefore) {
       long count = deliveries >= 0 ? deliveries : deliveriesBefore + (onlyIds ? 0 : 1);
       group.pending.put(new Pending(entry.id(), consumer.number(), deliveredAtMillis, count));
-      claimed.add(onlyIds ? StreamIds.reply(entry.id()) : news.entry(entry));
+      claimed.add(onlyIds ? StreamIds.reply(entry.id()) : replyBuilder.entry(entry));
     }
 
     void save(OpenGroup group, Consumer consumer) {
-      group.save(consumer, claimed.isEmpty() ? Gain.NOTHING : Gain.PENDING_ENTRIES, now);
+      group.save(consumer, claimed.isEmpty() ? Delivery.NOTHING : Delivery.PENDING_ENTRIES, now);
     }
   }
 
@@ -95,7 +96,9 @@ final class ClaimCommands {
     OpenGroup group = OpenGroup.of(context, arguments.get(1), arguments.get(2));
     Claim claim =
         new Claim(
-            context.limits(), context.now(), number(arguments.get(4), "min-idle-time", "XCLAIM"));
+            context.limits(),
+            context.now(),
+            parseInteger(arguments.get(4), "min-idle-time", "XCLAIM"));
     List<Id> ids =
         arguments.stream()
             .skip(5)
@@ -112,11 +115,11 @@ final class ClaimCommands {
       } else if (options.take("JUSTID")) {
         claim.onlyIds = true;
       } else if (options.take("IDLE", 1)) {
-        time = claim.now - number(options.next(), "IDLE option", "XCLAIM");
+        time = claim.now - parseInteger(options.next(), "IDLE option", "XCLAIM");
       } else if (options.take("TIME", 1)) {
-        time = number(options.next(), "TIME option", "XCLAIM");
+        time = parseInteger(options.next(), "TIME option", "XCLAIM");
       } else if (options.take("RETRYCOUNT", 1)) {
-        claim.deliveries = number(options.next(), "RETRYCOUNT option", "XCLAIM");
+        claim.deliveries = parseInteger(options.next(), "RETRYCOUNT option", "XCLAIM");
       } else if (options.take("LASTID", 1)) {
         lastId = StreamIds.parse(options.next(), 0);
       } else {
@@ -128,14 +131,15 @@ final class ClaimCommands {
     if (lastId.compareTo(group.group().lastId()) > 0) {
       group.moveTo(lastId, group.group().entriesRead());
     }
-    Consumer consumer = group.consumer(context, arguments.get(1), arguments.get(3), claim.now);
+    Consumer consumer =
+        group.getOrCreateConsumer(context, arguments.get(1), arguments.get(3), claim.now);
     for (Id id : ids) {
       Pending pending = group.pending.get(id);
       TreeStream.Item entry = pending != null || force ? group.stream.get(id) : null;
       if (entry == null) {
         group.pending.remove(id);
       } else if (pending == null || claim.isIdle(pending)) {
-        claim.take(group, consumer, entry, pending == null ? 1 : pending.deliveries());
+        claim.claimEntry(group, consumer, entry, pending == null ? 1 : pending.deliveries());
       }
     }
     claim.save(group, consumer);
@@ -143,7 +147,7 @@ final class ClaimCommands {
   }
 
   private static Reply xautoclaim(CommandContext context, List<ByteString> arguments) {
-    long minIdle = number(arguments.get(4), "min-idle-time", "XAUTOCLAIM");
+    long minIdle = parseInteger(arguments.get(4), "min-idle-time", "XAUTOCLAIM");
     Id start = StreamIds.parseStart(arguments.get(5));
     Claim claim = new Claim(context.limits(), context.now(), minIdle);
     long count = DEFAULT_COUNT;
@@ -155,22 +159,23 @@ final class ClaimCommands {
         count = options.expect("COUNT").integer(1, MAX_COUNT, "ERR COUNT must be > 0");
       }
     }
-    count = Math.min(count, StreamNews.MOST_DELIVERED);
+    count = Math.min(count, StreamReplyBuilder.MAX_DELIVERED);
     OpenGroup group = OpenGroup.of(context, arguments.get(1), arguments.get(2));
-    Consumer consumer = group.consumer(context, arguments.get(1), arguments.get(3), claim.now);
+    Consumer consumer =
+        group.getOrCreateConsumer(context, arguments.get(1), arguments.get(3), claim.now);
     List<Reply> deleted = new ArrayList<>();
-    long attempts = ATTEMPTS * count;
+    long attempts = ATTEMPTS_FACTOR * count;
     Id next = Id.MIN;
     for (Pending pending : group.pending.between(start, Id.MAX, attempts + 1)) {
       if (attempts-- == 0
           || claim.claimed.size() + deleted.size() == count
-          || group.stream.lookedUpBytes() >= StreamNews.MOST_DELIVERED_BYTES) {
+          || group.stream.lookedUpBytes() >= StreamReplyBuilder.MAX_DELIVERED_BYTES) {
         next = pending.id();
         break;
       }
       TreeStream.Item entry = group.stream.get(pending.id());
       if (entry != null && claim.isIdle(pending)) {
-        claim.take(group, consumer, entry, pending.deliveries());
+        claim.claimEntry(group, consumer, entry, pending.deliveries());
       } else if (entry == null && !group.stream.incomplete()) {
         group.pending.remove(pending.id());
         deleted.add(StreamIds.reply(pending.id()));
@@ -180,7 +185,7 @@ final class ClaimCommands {
     return Reply.array(StreamIds.reply(next), Reply.array(claim.claimed), Reply.array(deleted));
   }
 
-  private static long number(ByteString argument, String name, String command) {
+  private static long parseInteger(ByteString argument, String name, String command) {
     return Arguments.integer(argument, "ERR Invalid " + name + " argument for " + command);
   }
 }

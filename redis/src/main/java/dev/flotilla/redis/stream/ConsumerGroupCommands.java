@@ -4,8 +4,8 @@ import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
 import static dev.flotilla.redis.command.CommandFlag.WRITE;
 import static dev.flotilla.redis.command.CommandTrait.alwaysNotifies;
 import static dev.flotilla.redis.command.CommandTrait.notifies;
-import static dev.flotilla.redis.stream.OpenGroup.LEVEL;
-import static dev.flotilla.redis.stream.StreamInfo.SECOND;
+import static dev.flotilla.redis.stream.OpenGroup.REQUIRED_FEATURE_LEVEL;
+import static dev.flotilla.redis.stream.StreamInfo.KEY_AFTER_SUBCOMMAND;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.CommandTable;
@@ -32,49 +32,49 @@ final class ConsumerGroupCommands {
         .add(
             "XGROUP|CREATE key group (id | $) [MKSTREAM] [ENTRIESREAD entries-read]",
             -5,
-            SECOND,
+            KEY_AFTER_SUBCOMMAND,
             "Creates a consumer group, which gets the entries after an id.",
             ConsumerGroupCommands::create,
             WRITE,
             notifies(KeyEvent.XGROUP_CREATE),
             DENYOOM,
-            LEVEL)
+            REQUIRED_FEATURE_LEVEL)
         .add(
             "XGROUP|SETID key group (id | $) [ENTRIESREAD entries-read]",
             -5,
-            SECOND,
+            KEY_AFTER_SUBCOMMAND,
             "Sets the id after which a group gets entries.",
             ConsumerGroupCommands::setId,
             WRITE,
             alwaysNotifies(KeyEvent.XGROUP_SETID),
-            LEVEL)
+            REQUIRED_FEATURE_LEVEL)
         .add(
             "XGROUP|DESTROY key group",
             4,
-            SECOND,
+            KEY_AFTER_SUBCOMMAND,
             "Removes a group with its consumers and pending entries.",
             ConsumerGroupCommands::destroy,
             WRITE,
             notifies(KeyEvent.XGROUP_DESTROY),
-            LEVEL)
+            REQUIRED_FEATURE_LEVEL)
         .add(
             "XGROUP|CREATECONSUMER key group consumer",
             5,
-            SECOND,
+            KEY_AFTER_SUBCOMMAND,
             "Adds a consumer to a group.",
             ConsumerGroupCommands::createConsumer,
             WRITE,
             notifies(KeyEvent.XGROUP_CREATECONSUMER),
             DENYOOM,
-            LEVEL)
+            REQUIRED_FEATURE_LEVEL)
         .add(
             "XGROUP|DELCONSUMER key group consumer",
             5,
-            SECOND,
+            KEY_AFTER_SUBCOMMAND,
             "Removes a consumer, and forgets its pending entries.",
             ConsumerGroupCommands::deleteConsumer,
             WRITE,
-            LEVEL);
+            REQUIRED_FEATURE_LEVEL);
   }
 
   private record GroupOptions(boolean createsStream, long entriesRead) {
@@ -103,37 +103,40 @@ final class ConsumerGroupCommands {
     TreeStream stream =
         options.createsStream
             ? TreeStream.open(context, arguments.get(2))
-            : existing(context, arguments);
+            : openExisting(context, arguments);
     if (arguments.size() > 8) {
       throw Errors.subcommandSyntax(arguments);
     }
     StreamHeader header = StreamHeader.decode(stream.header());
-    ByteString given = arguments.get(4);
-    Id id = StreamIds.is(given, '$') ? header.lastId() : StreamIds.parse(given, 0);
+    ByteString idArgument = arguments.get(4);
+    Id id = StreamIds.isSymbol(idArgument, '$') ? header.lastId() : StreamIds.parse(idArgument, 0);
     if (stream.groups().find(arguments.get(3)) != null) {
       throw new CommandError("BUSYGROUP Consumer Group name already exists");
     }
     stream.header(header.encode());
     stream.groups().create(arguments.get(3), id, options.entriesRead);
-    stream.tidyAndSave();
+    stream.purgeAndSave();
     return Reply.OK;
   }
 
   private static Reply setId(CommandContext context, List<ByteString> arguments) {
     GroupOptions options = GroupOptions.parse(arguments, false);
-    OpenGroup group = OpenGroup.ofSubcommand(existing(context, arguments), arguments);
+    OpenGroup group = OpenGroup.ofSubcommand(openExisting(context, arguments), arguments);
     if (arguments.size() > 7) {
       throw Errors.subcommandSyntax(arguments);
     }
-    ByteString given = arguments.get(4);
-    Id id = StreamIds.is(given, '$') ? group.header.lastId() : StreamIds.parseBound(given, 0);
+    ByteString idArgument = arguments.get(4);
+    Id id =
+        StreamIds.isSymbol(idArgument, '$')
+            ? group.header.lastId()
+            : StreamIds.parseBound(idArgument, 0);
     group.moveTo(id, options.entriesRead);
-    group.stream.tidyAndSave();
+    group.stream.purgeAndSave();
     return Reply.OK;
   }
 
   private static Reply destroy(CommandContext context, List<ByteString> arguments) {
-    TreeStream stream = existing(context, arguments);
+    TreeStream stream = openExisting(context, arguments);
     Group group = stream.groups().find(arguments.get(3));
     if (group != null) {
       stream.groups().destroy(group);
@@ -143,27 +146,27 @@ final class ConsumerGroupCommands {
   }
 
   private static Reply createConsumer(CommandContext context, List<ByteString> arguments) {
-    OpenGroup group = OpenGroup.ofSubcommand(existing(context, arguments), arguments);
+    OpenGroup group = OpenGroup.ofSubcommand(openExisting(context, arguments), arguments);
     if (group.consumers.find(arguments.get(4)) != null) {
       return Reply.ZERO;
     }
     group.consumers.create(arguments.get(4), context.now());
-    group.stream.tidyAndSave();
+    group.stream.purgeAndSave();
     return Reply.ONE;
   }
 
   private static Reply deleteConsumer(CommandContext context, List<ByteString> arguments) {
-    OpenGroup group = OpenGroup.ofSubcommand(existing(context, arguments), arguments);
+    OpenGroup group = OpenGroup.ofSubcommand(openExisting(context, arguments), arguments);
     Consumer consumer = group.consumers.find(arguments.get(4));
     if (consumer != null) {
-      context.report(arguments.get(2), KeyEvent.XGROUP_DELCONSUMER);
+      context.notifyKeyEvent(arguments.get(2), KeyEvent.XGROUP_DELCONSUMER);
     }
     long pending = consumer == null ? 0 : group.consumers.remove(consumer);
-    group.stream.tidyAndSave();
+    group.stream.purgeAndSave();
     return Reply.integer(pending);
   }
 
-  private static TreeStream existing(CommandContext context, List<ByteString> arguments) {
+  private static TreeStream openExisting(CommandContext context, List<ByteString> arguments) {
     TreeStream stream = TreeStream.open(context, arguments.get(2));
     if (!stream.exists()) {
       throw new CommandError(

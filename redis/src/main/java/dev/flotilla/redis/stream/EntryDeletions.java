@@ -93,7 +93,7 @@ final class EntryDeletions {
             (context, arguments) -> new EntryDeletions(context, arguments).xackdel(arguments),
             WRITE,
             FAST,
-            OpenGroup.LEVEL);
+            OpenGroup.REQUIRED_FEATURE_LEVEL);
   }
 
   private Reply xdel(List<ByteString> arguments) {
@@ -161,7 +161,7 @@ final class EntryDeletions {
   private Reply save(Reply reply) {
     stream.save();
     if (deleted > 0) {
-      context.report(key, KeyEvent.XDEL);
+      context.notifyKeyEvent(key, KeyEvent.XDEL);
     }
     return reply;
   }

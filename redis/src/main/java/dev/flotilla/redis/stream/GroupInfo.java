@@ -27,7 +27,7 @@ final class GroupInfo {
   }
 
   /** Describes a group for XINFO GROUPS. */
-  Reply brief(OpenGroup group) {
+  Reply describe(OpenGroup group) {
     List<Reply> info = new ArrayList<>();
     put(info, "name", name(group.group().name()));
     put(info, "consumers", Reply.integer(group.consumers.count()));
@@ -37,7 +37,7 @@ final class GroupInfo {
   }
 
   /** Describes a consumer for XINFO CONSUMERS. */
-  Reply brief(OpenGroup group, Consumer consumer, long now) {
+  Reply describe(OpenGroup group, Consumer consumer, long now) {
     long active = consumer.activeAtMillis();
     List<Reply> info = new ArrayList<>();
     put(info, "name", name(consumer.name()));
@@ -55,7 +55,7 @@ final class GroupInfo {
    *
    * @param count the maximum number of pending entries to list for the group and for each consumer
    */
-  Reply full(OpenGroup group, long count) {
+  Reply describeFully(OpenGroup group, long count) {
     List<Reply> pending = new ArrayList<>();
     for (Pending entry : group.pending.between(Id.MIN, Id.MAX, count)) {
       pending.add(
@@ -73,11 +73,14 @@ final class GroupInfo {
     put(
         info,
         "consumers",
-        Reply.array(group.consumers.all().stream().map(one -> full(group, one, count)).toList()));
+        Reply.array(
+            group.consumers.all().stream()
+                .map(consumer -> describeFully(group, consumer, count))
+                .toList()));
     return Reply.map(info);
   }
 
-  private Reply full(OpenGroup group, Consumer consumer, long count) {
+  private Reply describeFully(OpenGroup group, Consumer consumer, long count) {
     List<Reply> pending = new ArrayList<>();
     for (Pending entry : group.pending.between(Id.MIN, Id.MAX, count, consumer)) {
       limits.requireElements(++elements, bytes);

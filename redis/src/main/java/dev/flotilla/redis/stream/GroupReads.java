@@ -7,7 +7,7 @@ import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.CommandTrait;
 import dev.flotilla.redis.command.KeyPositions;
 import dev.flotilla.redis.resp.Reply;
-import dev.flotilla.redis.stream.OpenGroup.Gain;
+import dev.flotilla.redis.stream.OpenGroup.Delivery;
 import dev.flotilla.redis.tree.GroupConsumers.Consumer;
 import dev.flotilla.redis.tree.PendingEntries.Pending;
 import dev.flotilla.redis.tree.TreeStream;
@@ -23,11 +23,11 @@ final class GroupReads {
   private final CommandContext context;
   private final ReadOptions options;
   private final ReadOptions.Member member;
-  private final StreamNews news;
+  private final StreamReplyBuilder replyBuilder;
 
   private GroupReads(CommandContext context, ReadOptions options, ReadOptions.Member member) {
     this.context = context;
-    this.news = new StreamNews(context.limits());
+    this.replyBuilder = new StreamReplyBuilder(context.limits());
     this.options = options;
     this.member = member;
   }
@@ -41,7 +41,7 @@ final class GroupReads {
         "Gives a consumer its group's next entries, or its own pending ones, and may wait.",
         GroupReads::xreadgroup,
         WRITE,
-        OpenGroup.LEVEL,
+        OpenGroup.REQUIRED_FEATURE_LEVEL,
         new CommandTrait.WaitsFor(KeyType.STREAM));
   }
 
@@ -55,8 +55,8 @@ final class GroupReads {
     for (int i = 0; i < options.keys().size(); i++) {
       reads.read(options.keys().get(i), options.ids().get(i));
     }
-    if (!reads.news.isEmpty()) {
-      return reads.news.reply();
+    if (!reads.replyBuilder.isEmpty()) {
+      return reads.replyBuilder.build();
     }
     return options.blocks()
         ? context.blockInGroup(
@@ -77,70 +77,75 @@ final class GroupReads {
     }
     Id after = parseAfter(id);
     long now = context.now();
-    Consumer consumer = group.consumer(context, key, member.consumer(), now);
-    Gain gain =
+    Consumer consumer = group.getOrCreateConsumer(context, key, member.consumer(), now);
+    Delivery delivery =
         after.equals(Id.MAX)
             ? deliver(key, group, consumer, now)
-            : deliverAgain(key, group, consumer, after, now);
-    group.save(consumer, gain, now);
+            : redeliver(key, group, consumer, after, now);
+    group.save(consumer, delivery, now);
   }
 
   /** Parses the ID after which to read. As in Redis, the maximum ID is equivalent to {@code >}. */
   private static Id parseAfter(ByteString argument) {
-    if (StreamIds.is(argument, '$') || StreamIds.is(argument, '+')) {
+    if (StreamIds.isSymbol(argument, '$') || StreamIds.isSymbol(argument, '+')) {
       throw new CommandError(
           ("ERR The %1$s ID is meaningless in the context of XREADGROUP: you want to read the history"
                   + " of this consumer by specifying a proper ID, or use the > ID to get new messages."
                   + " The %1$s ID would just return an empty result set.")
               .formatted(argument.toStringUtf8()));
     }
-    return StreamIds.is(argument, '>') ? Id.MAX : StreamIds.parse(argument, 0);
+    return StreamIds.isSymbol(argument, '>') ? Id.MAX : StreamIds.parse(argument, 0);
   }
 
   private int count() {
-    return options.count() == 0 ? news.room() : (int) Math.min(options.count(), news.room());
+    return options.count() == 0
+        ? replyBuilder.remainingEntries()
+        : (int) Math.min(options.count(), replyBuilder.remainingEntries());
   }
 
-  private Gain deliver(ByteString key, OpenGroup group, Consumer consumer, long now) {
+  private Delivery deliver(ByteString key, OpenGroup group, Consumer consumer, long now) {
     Id last = group.group().lastId();
-    if (last.compareTo(group.header.lastId()) >= 0 || news.roomInBytes() <= 0) {
-      return Gain.NOTHING;
+    if (last.compareTo(group.header.lastId()) >= 0 || replyBuilder.remainingBytes() <= 0) {
+      return Delivery.NOTHING;
     }
-    List<TreeStream.Item> entries = group.stream.after(last, count(), news.roomInBytes());
+    List<TreeStream.Item> entries =
+        group.stream.after(last, count(), replyBuilder.remainingBytes());
     if (group.stream.incomplete() && !options.noAck()) {
       group.pending.prefetch(consumer, last);
     }
     if (entries.isEmpty()) {
-      return Gain.NOTHING;
+      return Delivery.NOTHING;
     }
-    news.add(key, news.entries(entries));
-    group.pass(entries);
+    replyBuilder.add(key, replyBuilder.entries(entries));
+    group.advancePast(entries);
     if (options.noAck()) {
-      return Gain.ENTRIES;
+      return Delivery.ENTRIES;
     }
     for (TreeStream.Item entry : entries) {
       group.pending.put(new Pending(entry.id(), consumer.number(), now, 1));
     }
-    return Gain.PENDING_ENTRIES;
+    return Delivery.PENDING_ENTRIES;
   }
 
-  private Gain deliverAgain(
+  private Delivery redeliver(
       ByteString key, OpenGroup group, Consumer consumer, Id after, long now) {
-    long room = news.roomInBytes();
+    long remainingBytes = replyBuilder.remainingBytes();
     List<Reply> entries = new ArrayList<>();
-    Gain gain = Gain.NOTHING;
-    for (Pending each : group.pending.between(after.next(), Id.MAX, count(), consumer)) {
-      TreeStream.Item entry = group.stream.get(each.id());
-      entries.add(entry == null ? news.deleted(each.id()) : news.entry(entry));
+    Delivery delivery = Delivery.NOTHING;
+    for (Pending pending : group.pending.between(after.next(), Id.MAX, count(), consumer)) {
+      TreeStream.Item entry = group.stream.get(pending.id());
+      entries.add(
+          entry == null ? replyBuilder.deletedEntry(pending.id()) : replyBuilder.entry(entry));
       if (entry != null) {
-        group.pending.put(new Pending(each.id(), each.consumer(), now, each.deliveries() + 1));
-        gain = Gain.ENTRIES;
+        group.pending.put(
+            new Pending(pending.id(), pending.consumer(), now, pending.deliveries() + 1));
+        delivery = Delivery.ENTRIES;
       }
-      if (group.stream.lookedUpBytes() >= room) {
+      if (group.stream.lookedUpBytes() >= remainingBytes) {
         break;
       }
     }
-    news.add(key, Reply.array(entries));
-    return gain;
+    replyBuilder.add(key, Reply.array(entries));
+    return delivery;
   }
 }

@@ -17,8 +17,8 @@ import java.util.List;
 final class GroupReferences {
   static final String SYNTAX = "[KEEPREF | DELREF | ACKED]";
 
-  private static final int FIRST_SLICE = 16;
-  private static final int LARGEST_SLICE = 16_384;
+  private static final int MIN_BATCH_SIZE = 16;
+  private static final int MAX_BATCH_SIZE = 16_384;
 
   /** How a deletion treats the references of consumer groups. */
   enum Policy {
@@ -60,7 +60,7 @@ final class GroupReferences {
    * Removes the stream's first {@code count} entries from all pending lists. As in Redis,
    * references to entries that were deleted earlier remain.
    */
-  void removeForFirst(long count) {
+  void removeForOldest(long count) {
     for (TreeStream.Item last : stream.range(count - 1, count)) {
       List<Id> ids = pendingIds(Id.MIN, last.id(), Long.MAX_VALUE);
       ids.stream().filter(id -> stream.get(id) != null).forEach(this::remove);
@@ -78,15 +78,18 @@ final class GroupReferences {
   List<IndexRange> unreferenced(long count, long endRank, long maxSkipped) {
     long end = Math.min(endRank, stream.countBelow(lastReadByAll, true));
     List<IndexRange> ranges = new ArrayList<>();
-    Deque<Id> ahead = new ArrayDeque<>();
-    Id passed = Id.MIN;
+    Deque<Id> upcoming = new ArrayDeque<>();
+    Id lastSkipped = Id.MIN;
     long left = count;
     for (long rank = 0, skipped = 0; left > 0 && rank < end && skipped < maxSkipped; skipped++) {
-      if (ahead.isEmpty()) {
-        ahead.addAll(
-            pendingIds(passed.next(), Id.MAX, Math.clamp(3 * skipped, FIRST_SLICE, LARGEST_SLICE)));
+      if (upcoming.isEmpty()) {
+        upcoming.addAll(
+            pendingIds(
+                lastSkipped.next(),
+                Id.MAX,
+                Math.clamp(3 * skipped, MIN_BATCH_SIZE, MAX_BATCH_SIZE)));
       }
-      Id next = ahead.pollFirst();
+      Id next = upcoming.pollFirst();
       long gapEnd = next == null ? end : Math.min(end, stream.countBelow(next, false));
       long taken = Math.min(left, gapEnd - rank);
       if (taken > 0 && !stream.incomplete()) {
@@ -96,7 +99,7 @@ final class GroupReferences {
       if (next == null) {
         break;
       }
-      passed = next;
+      lastSkipped = next;
       rank = stream.countBelow(next, true);
     }
     return stream.incomplete() ? List.of() : ranges;

@@ -23,13 +23,13 @@ final class OpenGroup {
    * The feature level (the cluster-wide version that enables new formats) that introduced the
    * storage format of consumer groups.
    */
-  static final CommandTrait LEVEL = new CommandTrait.Level(Levels.V0_5);
+  static final CommandTrait REQUIRED_FEATURE_LEVEL = new CommandTrait.Level(Levels.V0_5);
 
   /**
    * The minimum interval between updates of the seen time of a consumer that receives nothing, so
    * that most polls need no write.
    */
-  private static final long SEEN_EVERY_MILLIS = 10_000;
+  private static final long SEEN_UPDATE_INTERVAL_MILLIS = 10_000;
 
   final TreeStream stream;
   final StreamHeader header;
@@ -61,8 +61,8 @@ final class OpenGroup {
     return group;
   }
 
-  static CommandError noKeyOrGroup(ByteString key, ByteString name, String ending) {
-    return noGroup("No such key '", key, "' or consumer group '", name, "'" + ending);
+  static CommandError noKeyOrGroup(ByteString key, ByteString name, String suffix) {
+    return noGroup("No such key '", key, "' or consumer group '", name, "'" + suffix);
   }
 
   /**
@@ -83,14 +83,14 @@ final class OpenGroup {
     List<ByteString> parts =
         List.of(
             ByteString.copyFromUtf8("NOGROUP " + before),
-            shortened(first),
+            truncate(first),
             ByteString.copyFromUtf8(between),
-            shortened(second),
+            truncate(second),
             ByteString.copyFromUtf8(after));
     return new CommandError(new Reply.Failure(ByteString.copyFrom(parts)));
   }
 
-  private static ByteString shortened(ByteString name) {
+  private static ByteString truncate(ByteString name) {
     return name.substring(0, Math.min(name.size(), StreamGroups.MAX_NAME_BYTES));
   }
 
@@ -99,7 +99,7 @@ final class OpenGroup {
   }
 
   void moveTo(Id lastId, long entriesRead) {
-    group = group.at(lastId, entriesRead);
+    group = group.withPosition(lastId, entriesRead);
     stream.groups().update(group);
   }
 
@@ -107,7 +107,7 @@ final class OpenGroup {
    * Advances the group's last delivered ID and entries-read counter past the given entries, which
    * must directly follow that ID.
    */
-  void pass(List<TreeStream.Item> entries) {
+  void advancePast(List<TreeStream.Item> entries) {
     long read = group.entriesRead();
     Id last = group.lastId();
     if (header.entriesAdded() != 0 && stream.countBelow(last, true) == 0) {
@@ -152,17 +152,18 @@ final class OpenGroup {
     return firstId;
   }
 
-  Consumer consumer(CommandContext context, ByteString key, ByteString name, long nowMillis) {
-    Consumer known = consumers.find(name);
-    if (known != null) {
-      return known;
+  Consumer getOrCreateConsumer(
+      CommandContext context, ByteString key, ByteString name, long nowMillis) {
+    Consumer existing = consumers.find(name);
+    if (existing != null) {
+      return existing;
     }
-    context.report(key, KeyEvent.XGROUP_CREATECONSUMER);
+    context.notifyKeyEvent(key, KeyEvent.XGROUP_CREATECONSUMER);
     return consumers.create(name, nowMillis);
   }
 
   /** What a consumer received from an attempt to read or claim entries. */
-  enum Gain {
+  enum Delivery {
     NOTHING,
     ENTRIES,
     /** The consumer became the owner of pending entries, which updates its active time. */
@@ -173,11 +174,12 @@ final class OpenGroup {
    * Updates the consumer's seen and active times after an attempt to read or claim, and saves the
    * stream if anything has changed.
    */
-  void save(Consumer consumer, Gain gain, long nowMillis) {
-    if (gain != Gain.NOTHING || nowMillis - consumer.seenAtMillis() >= SEEN_EVERY_MILLIS) {
-      long active = gain == Gain.PENDING_ENTRIES ? nowMillis : consumer.activeAtMillis();
+  void save(Consumer consumer, Delivery delivery, long nowMillis) {
+    if (delivery != Delivery.NOTHING
+        || nowMillis - consumer.seenAtMillis() >= SEEN_UPDATE_INTERVAL_MILLIS) {
+      long active = delivery == Delivery.PENDING_ENTRIES ? nowMillis : consumer.activeAtMillis();
       consumers.update(consumer.withTimes(nowMillis, active));
     }
-    stream.tidyAndSave();
+    stream.purgeAndSave();
   }
 }

@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
 final class PendingCommands {
   // A search for idle entries examines batches of growing size, because each batch may cost a read
   // from the cluster.
-  private static final long FIRST_SLICE = 256;
-  private static final long LARGEST_SLICE = 65_536;
+  private static final long INITIAL_BATCH_SIZE = 256;
+  private static final long MAX_BATCH_SIZE = 65_536;
 
   private PendingCommands() {}
 
@@ -41,7 +41,7 @@ final class PendingCommands {
             PendingCommands::xack,
             WRITE,
             FAST,
-            OpenGroup.LEVEL)
+            OpenGroup.REQUIRED_FEATURE_LEVEL)
         .add(
             "XPENDING key group [[IDLE min-idle-time] start end count [consumer]]",
             -3,
@@ -49,7 +49,7 @@ final class PendingCommands {
             "Counts or lists the entries that a group has not acknowledged.",
             PendingCommands::xpending,
             READONLY,
-            OpenGroup.LEVEL);
+            OpenGroup.REQUIRED_FEATURE_LEVEL);
   }
 
   private static Reply xack(CommandContext context, List<ByteString> arguments) {
@@ -61,7 +61,7 @@ final class PendingCommands {
     for (ByteString argument : arguments.subList(3, arguments.size())) {
       removed += group.pending.remove(StreamIds.parse(argument, 0)) ? 1 : 0;
     }
-    group.stream.tidyAndSave();
+    group.stream.purgeAndSave();
     return Reply.integer(removed);
   }
 
@@ -118,12 +118,12 @@ final class PendingCommands {
     List<Reply> found = new ArrayList<>();
     long bytes = 0;
     Id from = search.first;
-    long slice = search.minIdleMillis > 0 ? FIRST_SLICE : search.count;
-    for (; found.size() < search.count; slice = Math.min(4 * slice, LARGEST_SLICE)) {
+    long batchSize = search.minIdleMillis > 0 ? INITIAL_BATCH_SIZE : search.count;
+    for (; found.size() < search.count; batchSize = Math.min(4 * batchSize, MAX_BATCH_SIZE)) {
       List<Pending> entries =
           owner == null
-              ? group.pending.between(from, search.last, slice)
-              : group.pending.between(from, search.last, slice, owner);
+              ? group.pending.between(from, search.last, batchSize)
+              : group.pending.between(from, search.last, batchSize, owner);
       for (Pending entry : entries) {
         long idle = Math.max(0, now - entry.deliveredAtMillis());
         if (idle >= search.minIdleMillis && found.size() < search.count) {
@@ -138,7 +138,7 @@ final class PendingCommands {
         }
       }
       limits.requireElements(found.size(), bytes);
-      if (entries.size() < slice || entries.getLast().id().equals(search.last)) {
+      if (entries.size() < batchSize || entries.getLast().id().equals(search.last)) {
         break;
       }
       from = entries.getLast().id().next();

@@ -26,7 +26,7 @@ record ReadOptions(
   /** The consumer group and consumer on whose behalf XREADGROUP reads. */
   record Member(ByteString group, ByteString consumer) {}
 
-  static ReadOptions parse(List<ByteString> arguments, boolean ofGroup, boolean inScript) {
+  static ReadOptions parse(List<ByteString> arguments, boolean isGroupRead, boolean inScript) {
     long count = 0;
     long timeout = DOES_NOT_BLOCK;
     Member member = null;
@@ -40,12 +40,12 @@ record ReadOptions(
               arguments.getFirst(),
               " command is not allowed with BLOCK option from scripts");
         }
-        timeout = Pops.timeoutOfMillis(options.next());
+        timeout = Pops.parseTimeoutMillis(options.next());
       } else if (options.take("NOACK")) {
-        requireGroup(ofGroup, "NOACK");
+        requireGroup(isGroupRead, "NOACK");
         noAck = true;
       } else if (options.take("GROUP", 2)) {
-        requireGroup(ofGroup, "GROUP");
+        requireGroup(isGroupRead, "GROUP");
         member = new Member(options.next(), options.next());
       } else {
         count = Math.max(0, options.expect("COUNT").integer());
@@ -54,14 +54,14 @@ record ReadOptions(
     if (options.remaining() % 2 != 0) {
       throw new CommandError(
           "ERR Unbalanced '%s' list of streams: for each stream key an ID or '%s' must be specified."
-              .formatted(ofGroup ? "xreadgroup" : "xread", ofGroup ? ">" : "$"));
+              .formatted(isGroupRead ? "xreadgroup" : "xread", isGroupRead ? ">" : "$"));
     }
     return new ReadOptions(
         count, timeout, member, noAck, options.next(options.remaining() / 2), options.rest());
   }
 
-  private static void requireGroup(boolean ofGroup, String option) {
-    if (!ofGroup) {
+  private static void requireGroup(boolean isGroupRead, String option) {
+    if (!isGroupRead) {
       throw new CommandError(
           "ERR The "
               + option

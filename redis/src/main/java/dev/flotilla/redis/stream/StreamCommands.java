@@ -28,9 +28,9 @@ import org.jspecify.annotations.Nullable;
  * fields and values, encoded by {@link PackedStrings}.
  */
 public final class StreamCommands {
-  private static final String TRIMMING =
+  private static final String TRIM_SYNTAX =
       "(MAXLEN | MINID) [= | ~] threshold [LIMIT count] " + GroupReferences.SYNTAX;
-  private static final ByteString ANY_SEQUENCE = ByteString.copyFromUtf8("-*");
+  private static final ByteString AUTO_SEQUENCE_SUFFIX = ByteString.copyFromUtf8("-*");
 
   private StreamCommands() {}
 
@@ -38,7 +38,7 @@ public final class StreamCommands {
     table
         .group(CommandGroup.STREAM)
         .add(
-            "XADD key [NOMKSTREAM] [" + TRIMMING + "] (* | id) field value [field value ...]",
+            "XADD key [NOMKSTREAM] [" + TRIM_SYNTAX + "] (* | id) field value [field value ...]",
             -5,
             FIRST,
             "Appends an entry, and may remove the oldest ones.",
@@ -48,7 +48,7 @@ public final class StreamCommands {
             DENYOOM,
             FAST)
         .add(
-            "XTRIM key " + TRIMMING,
+            "XTRIM key " + TRIM_SYNTAX,
             -4,
             FIRST,
             "Removes the oldest entries.",
@@ -80,19 +80,20 @@ public final class StreamCommands {
    * @param given the specified ID, or null for {@code *}
    * @param exact false if the sequence number must be generated
    */
-  private record Wanted(TreeStream.@Nullable Id given, boolean exact) {
-    static Wanted parse(ByteString argument) {
-      if (StreamIds.is(argument, '*')) {
-        return new Wanted(null, false);
+  private record RequestedId(TreeStream.@Nullable Id given, boolean exact) {
+    static RequestedId parse(ByteString argument) {
+      if (StreamIds.isSymbol(argument, '*')) {
+        return new RequestedId(null, false);
       }
-      if (argument.endsWith(ANY_SEQUENCE)) {
+      if (argument.endsWith(AUTO_SEQUENCE_SUFFIX)) {
         ByteString first = argument.substring(0, argument.size() - 1);
-        return new Wanted(StreamIds.parse(first.concat(ByteString.copyFromUtf8("0")), 0), false);
+        return new RequestedId(
+            StreamIds.parse(first.concat(ByteString.copyFromUtf8("0")), 0), false);
       }
-      return new Wanted(StreamIds.parse(argument, 0), true);
+      return new RequestedId(StreamIds.parse(argument, 0), true);
     }
 
-    Id above(Id last, long now) {
+    Id resolveAfter(Id last, long now) {
       if (last.equals(Id.MAX)) {
         throw new CommandError(
             "ERR The stream has exhausted the last possible ID, unable to add more items");
@@ -113,21 +114,21 @@ public final class StreamCommands {
   private static Reply xadd(CommandContext context, List<ByteString> arguments) {
     Trimming trimming = new Trimming();
     boolean create = true;
-    Wanted wanted = null;
+    RequestedId requested = null;
     Options options = new Options(arguments, 2);
-    while (wanted == null && options.hasNext()) {
+    while (requested == null && options.hasNext()) {
       if (options.take("NOMKSTREAM")) {
         create = false;
-      } else if (!trimming.take(options)) {
-        wanted = Wanted.parse(options.next());
+      } else if (!trimming.tryParseOption(options)) {
+        requested = RequestedId.parse(options.next());
       }
     }
-    trimming.check(false);
+    trimming.validate(false);
     List<ByteString> fields = options.rest();
-    if (wanted == null || fields.isEmpty() || fields.size() % 2 != 0) {
+    if (requested == null || fields.isEmpty() || fields.size() % 2 != 0) {
       throw Errors.arity("xadd");
     }
-    if (wanted.exact && Id.MIN.equals(wanted.given)) {
+    if (requested.exact && Id.MIN.equals(requested.given)) {
       throw new CommandError("ERR The ID specified in XADD must be greater than 0-0");
     }
     TreeStream stream = TreeStream.open(context, arguments.get(1));
@@ -135,14 +136,14 @@ public final class StreamCommands {
       return Reply.NULL;
     }
     StreamHeader header = StreamHeader.decode(stream.header());
-    Id id = wanted.above(header.lastId(), wanted.given == null ? context.now() : 0);
+    Id id = requested.resolveAfter(header.lastId(), requested.given == null ? context.now() : 0);
     long added = header.entriesAdded() + 1;
-    stream.append(id, StoredCollection.storableEntry(context, fields));
+    stream.append(id, StoredCollection.packEntry(context, fields));
     stream.header(new StreamHeader(id, added, header.maxDeletedId()).encode());
     if (trimming.apply(stream, added) > 0) {
-      context.report(arguments.get(1), KeyEvent.XTRIM);
+      context.notifyKeyEvent(arguments.get(1), KeyEvent.XTRIM);
     }
-    stream.tidyAndSave();
+    stream.purgeAndSave();
     return StreamIds.reply(id);
   }
 
@@ -150,11 +151,11 @@ public final class StreamCommands {
     Trimming trimming = new Trimming();
     Options options = new Options(arguments, 2);
     while (options.hasNext()) {
-      if (!trimming.take(options)) {
+      if (!trimming.tryParseOption(options)) {
         throw Errors.syntax();
       }
     }
-    trimming.check(true);
+    trimming.validate(true);
     TreeStream stream = TreeStream.open(context, arguments.get(1));
     long removed = trimming.apply(stream, StreamHeader.decode(stream.header()).entriesAdded());
     stream.save();

@@ -46,18 +46,18 @@ public record StreamHeader(Id lastId, long entriesAdded, Id maxDeletedId)
    * @return the count, or {@link StreamGroups#UNKNOWN} if it cannot be determined
    */
   public long entriesUpTo(Id id, long length, Id firstId) {
-    int toLast = id.compareTo(lastId);
-    if (entriesAdded == 0 || (toLast <= 0 && length == 0)) {
+    int comparedToLast = id.compareTo(lastId);
+    if (entriesAdded == 0 || (comparedToLast <= 0 && length == 0)) {
       return entriesAdded;
     }
     if (!id.equals(Id.MIN) && id.compareTo(maxDeletedId) < 0) {
       return StreamGroups.UNKNOWN;
     }
-    if (toLast == 0) {
+    if (comparedToLast == 0) {
       return entriesAdded;
     }
     boolean hasGaps = !maxDeletedId.equals(Id.MIN) && maxDeletedId.compareTo(firstId) >= 0;
-    if (toLast > 0 || hasGaps || id.compareTo(firstId) > 0) {
+    if (comparedToLast > 0 || hasGaps || id.compareTo(firstId) > 0) {
       return StreamGroups.UNKNOWN;
     }
     return entriesAdded - length + (id.equals(firstId) ? 1 : 0);

@@ -9,7 +9,7 @@ import java.nio.charset.StandardCharsets;
 /** Parses and formats stream entry IDs, which are two unsigned integers separated by a dash. */
 final class StreamIds {
   /** The maximum sequence number, as an unsigned long. */
-  static final long HIGHEST = -1;
+  static final long MAX_SEQUENCE = -1;
 
   private static final int MAX_BYTES = 127;
 
@@ -18,38 +18,38 @@ final class StreamIds {
   /**
    * Parses an ID.
    *
-   * @param sequence the sequence number to use if the argument has only the milliseconds
+   * @param defaultSequence the sequence number to use if the argument has only the milliseconds
    */
-  static Id parse(ByteString argument, long sequence) {
+  static Id parse(ByteString argument, long defaultSequence) {
     if (argument.size() > MAX_BYTES) {
       throw invalid();
     }
     String text = argument.toString(StandardCharsets.ISO_8859_1);
     int dash = text.indexOf('-');
     return dash < 0
-        ? new Id(number(text), sequence)
-        : new Id(number(text.substring(0, dash)), number(text.substring(dash + 1)));
+        ? new Id(parseUnsigned(text), defaultSequence)
+        : new Id(parseUnsigned(text.substring(0, dash)), parseUnsigned(text.substring(dash + 1)));
   }
 
   static boolean isId(ByteString argument) {
     try {
       var _ = parse(argument, 0);
       return true;
-    } catch (CommandError noId) {
+    } catch (CommandError invalidId) {
       return false;
     }
   }
 
   /** Parses an ID, and also accepts {@code -} and {@code +} for the minimum and maximum ID. */
-  static Id parseBound(ByteString argument, long sequence) {
-    if (is(argument, '-')) {
+  static Id parseBound(ByteString argument, long defaultSequence) {
+    if (isSymbol(argument, '-')) {
       return Id.MIN;
     }
-    return is(argument, '+') ? Id.MAX : parse(argument, sequence);
+    return isSymbol(argument, '+') ? Id.MAX : parse(argument, defaultSequence);
   }
 
-  static boolean is(ByteString argument, char sign) {
-    return argument.size() == 1 && argument.byteAt(0) == sign;
+  static boolean isSymbol(ByteString argument, char symbol) {
+    return argument.size() == 1 && argument.byteAt(0) == symbol;
   }
 
   /**
@@ -71,9 +71,9 @@ final class StreamIds {
    */
   static Id parseEnd(ByteString argument) {
     if (!isExclusive(argument)) {
-      return parseBound(argument, HIGHEST);
+      return parseBound(argument, MAX_SEQUENCE);
     }
-    Id id = parse(argument.substring(1), HIGHEST);
+    Id id = parse(argument.substring(1), MAX_SEQUENCE);
     if (id.equals(Id.MIN)) {
       throw new CommandError("ERR invalid end ID for the interval");
     }
@@ -88,7 +88,7 @@ final class StreamIds {
     return Reply.bulk(id.toString());
   }
 
-  private static long number(String text) {
+  private static long parseUnsigned(String text) {
     try {
       return Long.parseUnsignedLong(text.stripLeading());
     } catch (NumberFormatException e) {

@@ -18,7 +18,7 @@ import java.util.function.Function;
 
 /** The subcommands of XINFO, which describe a stream, its consumer groups and their consumers. */
 final class StreamInfo {
-  static final KeyPositions SECOND = new KeyPositions.Range(2, 2, 1);
+  static final KeyPositions KEY_AFTER_SUBCOMMAND = new KeyPositions.Range(2, 2, 1);
 
   private static final long DEFAULT_COUNT = 10;
 
@@ -30,31 +30,31 @@ final class StreamInfo {
         .add(
             "XINFO|STREAM key [FULL [COUNT count]]",
             -3,
-            SECOND,
+            KEY_AFTER_SUBCOMMAND,
             "Returns a stream's length, ids and some entries.",
             StreamInfo::stream,
             READONLY)
         .add(
             "XINFO|GROUPS key",
             3,
-            SECOND,
+            KEY_AFTER_SUBCOMMAND,
             "Lists a stream's consumer groups, with how far each has read.",
             StreamInfo::groups,
             READONLY)
         .add(
             "XINFO|CONSUMERS key group",
             4,
-            SECOND,
+            KEY_AFTER_SUBCOMMAND,
             "Lists a group's consumers, with their pending entries and idle times.",
             StreamInfo::consumers,
             READONLY);
   }
 
   private static Reply groups(CommandContext context, List<ByteString> arguments) {
-    return eachGroup(open(context, arguments), new GroupInfo(context.limits())::brief);
+    return describeGroups(open(context, arguments), new GroupInfo(context.limits())::describe);
   }
 
-  private static Reply eachGroup(TreeStream stream, Function<OpenGroup, Reply> description) {
+  private static Reply describeGroups(TreeStream stream, Function<OpenGroup, Reply> description) {
     return Reply.array(
         stream.groups().all().stream()
             .map(group -> description.apply(new OpenGroup(stream, group)))
@@ -66,7 +66,9 @@ final class StreamInfo {
     GroupInfo info = new GroupInfo(context.limits());
     long now = context.now();
     return Reply.array(
-        group.consumers.all().stream().map(consumer -> info.brief(group, consumer, now)).toList());
+        group.consumers.all().stream()
+            .map(consumer -> info.describe(group, consumer, now))
+            .toList());
   }
 
   private static Reply stream(CommandContext context, List<ByteString> arguments) {
@@ -95,15 +97,18 @@ final class StreamInfo {
           "last-entry",
           entryOrNull(stream.range(Math.max(0, stream.size() - 1), stream.size())));
     } else {
-      long count = countOfFull(arguments);
+      long count = parseFullCount(arguments);
       GroupInfo groups = new GroupInfo(context.limits());
-      put(info, "entries", new StreamNews(context.limits()).entries(stream.range(0, count)));
-      put(info, "groups", eachGroup(stream, group -> groups.full(group, count)));
+      put(
+          info,
+          "entries",
+          new StreamReplyBuilder(context.limits()).entries(stream.range(0, count)));
+      put(info, "groups", describeGroups(stream, group -> groups.describeFully(group, count)));
     }
     return Reply.map(info);
   }
 
-  private static long countOfFull(List<ByteString> arguments) {
+  private static long parseFullCount(List<ByteString> arguments) {
     Options options = new Options(arguments, 3);
     if (!options.take("FULL")
         || (options.hasNext() && (options.remaining() != 2 || !options.take("COUNT")))) {
@@ -127,7 +132,7 @@ final class StreamInfo {
   private static Reply entryOrNull(List<TreeStream.Item> items) {
     return items.isEmpty()
         ? Reply.NULL
-        : new StreamNews(JobLimits.ORDINARY).entry(items.getFirst());
+        : new StreamReplyBuilder(JobLimits.ORDINARY).entry(items.getFirst());
   }
 
   static void put(List<Reply> info, String name, Reply value) {

@@ -22,7 +22,7 @@ import java.util.List;
 
 /** The commands that read a stream's entries. */
 final class StreamReads {
-  private static final long ALL = Long.MAX_VALUE;
+  private static final long NO_LIMIT = Long.MAX_VALUE;
 
   /** The default COUNT of an XREAD that has blocked, as in Redis. */
   private static final long COUNT_AFTER_WAITING = 1000;
@@ -63,7 +63,7 @@ final class StreamReads {
   private static Reply range(CommandContext context, List<ByteString> arguments, boolean reverse) {
     Id start = StreamIds.parseStart(arguments.get(reverse ? 3 : 2));
     Id end = StreamIds.parseEnd(arguments.get(reverse ? 2 : 3));
-    long count = ALL;
+    long count = NO_LIMIT;
     Options options = new Options(arguments, 4);
     while (options.hasNext()) {
       count = options.expect("COUNT").integer();
@@ -73,7 +73,7 @@ final class StreamReads {
       return Reply.NULL_ARRAY;
     }
     List<TreeStream.Item> items = between(stream, start, end, Math.max(0, count), reverse);
-    return new StreamNews(context.limits()).entries(reverse ? items.reversed() : items);
+    return new StreamReplyBuilder(context.limits()).entries(reverse ? items.reversed() : items);
   }
 
   private static List<TreeStream.Item> between(
@@ -88,42 +88,43 @@ final class StreamReads {
     ReadOptions options = ReadOptions.parse(arguments, false, context.inScript());
     List<ByteString> keys = options.keys();
     long count =
-        options.count() > 0 ? options.count() : context.isRetry() ? COUNT_AFTER_WAITING : ALL;
-    List<ByteString> again = new ArrayList<>(arguments.subList(0, arguments.size() - keys.size()));
-    StreamNews news = new StreamNews(context.limits());
+        options.count() > 0 ? options.count() : context.isRetry() ? COUNT_AFTER_WAITING : NO_LIMIT;
+    List<ByteString> retryArguments =
+        new ArrayList<>(arguments.subList(0, arguments.size() - keys.size()));
+    StreamReplyBuilder replyBuilder = new StreamReplyBuilder(context.limits());
     for (int i = 0; i < keys.size(); i++) {
       ByteString key = keys.get(i);
       TreeStream stream =
           Pops.isPresent(context, key, KeyType.STREAM) ? TreeStream.open(context, key) : null;
       Id last = StreamHeader.decode(stream == null ? ByteString.EMPTY : stream.header()).lastId();
       Id after = parseAfter(options.ids().get(i), last);
-      again.add(ByteString.copyFromUtf8(after.toString()));
-      boolean wantsLast = StreamIds.is(options.ids().get(i), '+');
+      retryArguments.add(ByteString.copyFromUtf8(after.toString()));
+      boolean wantsLast = StreamIds.isSymbol(options.ids().get(i), '+');
       if (stream != null && (wantsLast || after.compareTo(last) < 0)) {
         List<TreeStream.Item> items =
             wantsLast
                 ? between(stream, Id.MIN, Id.MAX, 1, true)
                 : between(stream, after.next(), Id.MAX, count, false);
         if (!items.isEmpty()) {
-          news.add(key, news.entries(items));
+          replyBuilder.add(key, replyBuilder.entries(items));
         }
       }
     }
-    if (!news.isEmpty()) {
-      return news.reply();
+    if (!replyBuilder.isEmpty()) {
+      return replyBuilder.build();
     }
     return options.blocks()
-        ? context.block(keys, options.timeoutMillis(), Reply.NULL_ARRAY, again)
+        ? context.block(keys, options.timeoutMillis(), Reply.NULL_ARRAY, retryArguments)
         : Reply.NULL_ARRAY;
   }
 
   private static Id parseAfter(ByteString argument, Id last) {
-    if (StreamIds.is(argument, '>')) {
+    if (StreamIds.isSymbol(argument, '>')) {
       throw new CommandError(
           "ERR The > ID can be specified only when calling XREADGROUP using the GROUP <group>"
               + " <consumer> option.");
     }
-    return StreamIds.is(argument, '$') || StreamIds.is(argument, '+')
+    return StreamIds.isSymbol(argument, '$') || StreamIds.isSymbol(argument, '+')
         ? last
         : StreamIds.parse(argument, 0);
   }

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Trimming {
   private static final long DEFAULT_LIMIT = 100L * TreeStream.BLOCK_ENTRIES;
-  private static final long LONG_STREAM = 100L * TreeStream.BLOCK_ENTRIES;
+  private static final long LONG_STREAM_ENTRIES = 100L * TreeStream.BLOCK_ENTRIES;
   private static final long SMALL_ENTRY_BYTES = 256;
   private static final long NOT_GIVEN = -1;
 
@@ -28,11 +28,11 @@ final class Trimming {
   private long limit = NOT_GIVEN;
 
   /** Consumes the next option if it is a trimming option, and returns whether it was. */
-  boolean take(Options options) {
+  boolean tryParseOption(Options options) {
     if (options.take("LIMIT", 1)) {
-      limit = notNegative(options.next(), "LIMIT");
+      limit = parseNonNegative(options.next(), "LIMIT");
     } else if (options.take("MAXLEN", 1)) {
-      maxLength = notNegative(threshold(options), "MAXLEN");
+      maxLength = parseNonNegative(threshold(options), "MAXLEN");
     } else if (options.take("MINID", 1)) {
       minId = StreamIds.parse(threshold(options), 0);
     } else if (policy == null && options.takeOneOf(Policy.ALL) instanceof Policy given) {
@@ -44,8 +44,8 @@ final class Trimming {
   }
 
   private ByteString threshold(Options options) {
-    if (isGiven()) {
-      throw syntax("MAXLEN and MINID options at the same time are not compatible");
+    if (hasStrategy()) {
+      throw syntaxError("MAXLEN and MINID options at the same time are not compatible");
     }
     approximate = options.take("~", 1);
     if (!approximate) {
@@ -55,15 +55,15 @@ final class Trimming {
   }
 
   /** Rejects invalid combinations of options. */
-  void check(boolean required) {
-    if (!isGiven() && limit > 0) {
-      throw syntax("LIMIT cannot be used without specifying a trimming strategy");
+  void validate(boolean required) {
+    if (!hasStrategy() && limit > 0) {
+      throw syntaxError("LIMIT cannot be used without specifying a trimming strategy");
     }
-    if (!isGiven() && required) {
-      throw syntax("XTRIM must be called with a trimming strategy");
+    if (!hasStrategy() && required) {
+      throw syntaxError("XTRIM must be called with a trimming strategy");
     }
     if (limit != NOT_GIVEN && !approximate) {
-      throw syntax("LIMIT cannot be used without the special ~ option");
+      throw syntaxError("LIMIT cannot be used without the special ~ option");
     }
   }
 
@@ -73,12 +73,12 @@ final class Trimming {
    * @param entriesAdded the number of entries ever added to the stream
    */
   long apply(TreeStream stream, long entriesAdded) {
-    if (!isGiven()) {
+    if (!hasStrategy()) {
       return 0;
     }
     long count = minId == null ? stream.size() - maxLength : stream.countBelow(minId, false);
     if (approximate) {
-      if (mayWait(stream, count)) {
+      if (canDefer(stream, count)) {
         return 0;
       }
       count = limit == 0 ? count : Math.min(count, limit == NOT_GIVEN ? DEFAULT_LIMIT : limit);
@@ -96,7 +96,7 @@ final class Trimming {
       return removeAcknowledged(stream, count);
     }
     if (policy == Policy.DELREF) {
-      new GroupReferences(stream).removeForFirst(count);
+      new GroupReferences(stream).removeForOldest(count);
     }
     stream.removeRange(0, count);
     return count;
@@ -119,17 +119,17 @@ final class Trimming {
    * entries doubles the cost of an XADD. A long stream, such as BullMQ's event stream, may
    * therefore exceed its limit by one percent, so that the search runs about once per block.
    */
-  private static boolean mayWait(TreeStream stream, long excess) {
+  private static boolean canDefer(TreeStream stream, long excess) {
     return excess < TreeStream.BLOCK_ENTRIES
-        && stream.size() > LONG_STREAM
+        && stream.size() > LONG_STREAM_ENTRIES
         && stream.bytes() <= SMALL_ENTRY_BYTES * stream.size();
   }
 
-  private boolean isGiven() {
+  private boolean hasStrategy() {
     return maxLength != NOT_GIVEN || minId != null;
   }
 
-  private static long notNegative(ByteString argument, String option) {
+  private static long parseNonNegative(ByteString argument, String option) {
     long value = Arguments.integer(argument);
     if (value < 0) {
       throw new CommandError("ERR The " + option + " argument must be >= 0.");
@@ -137,7 +137,7 @@ final class Trimming {
     return value;
   }
 
-  private static CommandError syntax(String reason) {
+  private static CommandError syntaxError(String reason) {
     return new CommandError("ERR syntax error, " + reason);
   }
 }

@@ -118,7 +118,7 @@ public final class BitCommands {
       bytes[index] =
           (byte) (set ? bytes[index] | mask(offset + i) : bytes[index] & ~mask(offset + i));
     }
-    return Strings.replaced(value, first, UnsafeByteOperations.unsafeWrap(bytes));
+    return Strings.overwrite(value, first, UnsafeByteOperations.unsafeWrap(bytes));
   }
 
   private static int mask(long offset) {
@@ -137,7 +137,7 @@ public final class BitCommands {
     ByteString old = Strings.getOrEmpty(context, arguments.get(1));
     boolean wasSet = bit(old, offset);
     if (set != wasSet || offset >= old.size() * 8L) {
-      ByteString value = Strings.grown(context, old, offset >> 3, 1);
+      ByteString value = Strings.padWithZeros(context, old, offset >> 3, 1);
       context.update(arguments.get(1), KeyType.STRING, withBits(value, offset, 1, set ? 1 : 0));
     }
     return Reply.flag(wasSet);
@@ -160,10 +160,10 @@ public final class BitCommands {
     Span span = Span.of(value, start, end, unit(range));
     long count = 0;
     for (long at = span.from; at < span.to; ) {
-      if (span.hasByteAt(at) && at + Long.SIZE <= span.to) {
+      if (span.hasWholeByteAt(at) && at + Long.SIZE <= span.to) {
         count += Long.bitCount(span.bytes.getLong(span.indexOf(at)));
         at += Long.SIZE;
-      } else if (span.hasByteAt(at)) {
+      } else if (span.hasWholeByteAt(at)) {
         count += Integer.bitCount(span.byteAt(at) & 0xff);
         at += 8;
       } else {
@@ -193,7 +193,7 @@ public final class BitCommands {
     int unit = unit(range);
     Span span = Span.of(value, start, end == null ? -1 : Arguments.integer(end), unit);
     for (long at = span.from; at < span.to; ) {
-      if (span.hasByteAt(at) && span.byteAt(at) == (set ? 0 : -1)) {
+      if (span.hasWholeByteAt(at) && span.byteAt(at) == (set ? 0 : -1)) {
         at += 8;
       } else if (span.bit(at) == set) {
         return Reply.integer(at);
@@ -220,8 +220,8 @@ public final class BitCommands {
   private record Span(long from, long to, ByteBuffer bytes) {
     static Span of(ByteString value, long start, long end, int unit) {
       long length = value.size() * 8L / unit;
-      long first = Math.min(Strings.fromStart(start, length), length);
-      long last = Math.min(Strings.fromStart(end, length), length - 1);
+      long first = Math.min(Strings.resolveIndex(start, length), length);
+      long last = Math.min(Strings.resolveIndex(end, length), length - 1);
       long from = first * unit;
       long to = (last + 1) * unit;
       ByteString bytes =
@@ -241,7 +241,7 @@ public final class BitCommands {
       return (byteAt(offset) & mask(offset)) != 0;
     }
 
-    boolean hasByteAt(long offset) {
+    boolean hasWholeByteAt(long offset) {
       return (offset & 7) == 0 && offset + 8 <= to;
     }
   }

@@ -62,7 +62,7 @@ final class BitFields {
   private BitFields() {}
 
   static Reply run(CommandContext context, List<ByteString> arguments, boolean readOnly) {
-    List<Step> steps = steps(arguments);
+    List<Step> steps = parseSteps(arguments);
     long lastWritten = -1;
     for (Step step : steps) {
       if (step.action != Action.GET) {
@@ -73,7 +73,8 @@ final class BitFields {
       throw new CommandError("ERR BITFIELD_RO only supports the GET subcommand");
     }
     ByteString old = Strings.getOrEmpty(context, arguments.get(1));
-    ByteString value = lastWritten < 0 ? old : Strings.grown(context, old, lastWritten >> 3, 1);
+    ByteString value =
+        lastWritten < 0 ? old : Strings.padWithZeros(context, old, lastWritten >> 3, 1);
     boolean changed = value.size() > old.size();
     List<Reply> replies = new ArrayList<>(steps.size());
     for (Step step : steps) {
@@ -114,7 +115,7 @@ final class BitFields {
     return OptionalLong.of(after);
   }
 
-  private static List<Step> steps(List<ByteString> arguments) {
+  private static List<Step> parseSteps(List<ByteString> arguments) {
     List<Step> steps = new ArrayList<>();
     Overflow overflow = Overflow.WRAP;
     Options options = new Options(arguments, 2);

@@ -61,11 +61,11 @@ public final class BitOperations {
     }
     // Each distinct key is processed once. For XOR, a key that occurs an even number of times
     // cancels out.
-    Map<ByteString, Boolean> isNamedOddly = new LinkedHashMap<>();
-    options.rest().forEach(key -> isNamedOddly.merge(key, true, Boolean::logicalXor));
+    Map<ByteString, Boolean> hasOddCount = new LinkedHashMap<>();
+    options.rest().forEach(key -> hasOddCount.merge(key, true, Boolean::logicalXor));
     List<ByteString> sources = new ArrayList<>();
     int length = 0;
-    for (Map.Entry<ByteString, Boolean> key : isNamedOddly.entrySet()) {
+    for (Map.Entry<ByteString, Boolean> key : hasOddCount.entrySet()) {
       ByteString source = Strings.getOrEmpty(context, key.getKey());
       length = Math.max(length, source.size());
       if (key.getValue() || operation != Operation.XOR) {

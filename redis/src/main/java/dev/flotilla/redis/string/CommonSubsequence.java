@@ -43,7 +43,7 @@ public final class CommonSubsequence {
 
   private CommonSubsequence(CommandContext context, ByteString first, ByteString second) {
     if ((first.size() + 1L) * (second.size() + 1L) > MAX_CELLS) {
-      throw CommandError.exceeding(
+      throw CommandError.limitExceeded(
           RedisLimit.OTHER,
           "ERR Insufficient memory, the product of the lengths for LCS may be at most "
               + MAX_CELLS);
@@ -76,14 +76,14 @@ public final class CommonSubsequence {
     boolean onlyLength = false;
     boolean indexes = false;
     boolean withLengths = false;
-    long shortest = 0;
+    long minMatchLength = 0;
     Options options = new Options(arguments, 3);
     while (options.hasNext()) {
       switch (options.keyword()) {
         case "LEN" -> onlyLength = true;
         case "IDX" -> indexes = true;
         case "WITHMATCHLEN" -> withLengths = true;
-        case "MINMATCHLEN" -> shortest = options.integer();
+        case "MINMATCHLEN" -> minMatchLength = options.integer();
         default -> throw Errors.syntax();
       }
     }
@@ -93,8 +93,8 @@ public final class CommonSubsequence {
     List<Match> matches = new CommonSubsequence(context, first, second).matches();
     Reply length = Reply.integer(matches.stream().mapToLong(Match::length).sum());
     if (indexes) {
-      Reply places = places(matches, shortest, withLengths);
-      return Reply.map(List.of(Reply.bulk("matches"), places, Reply.bulk("len"), length));
+      Reply ranges = matchRanges(matches, minMatchLength, withLengths);
+      return Reply.map(List.of(Reply.bulk("matches"), ranges, Reply.bulk("len"), length));
     }
     return onlyLength ? length : Reply.bulk(text(first, matches));
   }
@@ -114,19 +114,19 @@ public final class CommonSubsequence {
             .toList());
   }
 
-  private static Reply places(List<Match> matches, long shortest, boolean withLengths) {
-    List<Reply> places = new ArrayList<>();
+  private static Reply matchRanges(List<Match> matches, long minMatchLength, boolean withLengths) {
+    List<Reply> ranges = new ArrayList<>();
     for (Match match : matches) {
-      if (match.length >= shortest) {
-        Reply one = span(match.inFirst, match.length);
-        Reply other = span(match.inSecond, match.length);
-        places.add(
+      if (match.length >= minMatchLength) {
+        Reply firstRange = span(match.inFirst, match.length);
+        Reply secondRange = span(match.inSecond, match.length);
+        ranges.add(
             withLengths
-                ? Reply.array(one, other, Reply.integer(match.length))
-                : Reply.array(one, other));
+                ? Reply.array(firstRange, secondRange, Reply.integer(match.length))
+                : Reply.array(firstRange, secondRange));
       }
     }
-    return Reply.array(places);
+    return Reply.array(ranges);
   }
 
   private static Reply span(long start, int length) {
@@ -136,24 +136,24 @@ public final class CommonSubsequence {
   private void fill() {
     // Build a bit mask for each byte value of the first string, which marks its positions in the
     // second string.
-    long[][] places = new long[256][];
+    long[][] matchMasks = new long[256][];
     for (byte value : first) {
-      if (places[value & 0xff] == null) {
-        places[value & 0xff] = new long[rowWords];
+      if (matchMasks[value & 0xff] == null) {
+        matchMasks[value & 0xff] = new long[rowWords];
       }
     }
     for (int j = 0; j < second.length; j++) {
-      if (places[second[j] & 0xff] != null) {
-        places[second[j] & 0xff][j / Long.SIZE] |= 1L << (j % Long.SIZE);
+      if (matchMasks[second[j] & 0xff] != null) {
+        matchMasks[second[j] & 0xff][j / Long.SIZE] |= 1L << (j % Long.SIZE);
       }
     }
     Arrays.fill(rows, 0, rowWords, -1);
     for (int i = 0; i < first.length; i++) {
-      long[] equal = places[first[i] & 0xff];
+      long[] mask = matchMasks[first[i] & 0xff];
       long carry = 0;
       for (int word = 0; word < rowWords; word++) {
         long above = rows[i * rowWords + word];
-        long added = above & equal[word];
+        long added = above & mask[word];
         long sum = above + added + carry;
         carry = (added | (above & ~sum)) >>> (Long.SIZE - 1);
         rows[(i + 1) * rowWords + word] = sum | (above & ~added);

@@ -60,7 +60,7 @@ public final class ConditionalWrites {
             READS_STRINGS)
         .add(
             "MSETEX numkeys key value [key value ...] [NX | XX] ["
-                + StringCommands.TIMES
+                + StringCommands.EXPIRY_SYNTAX
                 + " | KEEPTTL]",
             -4,
             new KeyPositions.Counted(1, 2),
@@ -90,7 +90,7 @@ public final class ConditionalWrites {
     if (comparison == null) {
       throw new CommandError("ERR Invalid condition. Use IFEQ, IFNE, IFDEQ, or IFDNE");
     }
-    return Reply.flag(comparison.holds(item.value(), arguments.get(3)) && context.delete(key));
+    return Reply.flag(comparison.isMet(item.value(), arguments.get(3)) && context.delete(key));
   }
 
   private static Reply delifeq(CommandContext context, List<ByteString> arguments) {
@@ -104,31 +104,36 @@ public final class ConditionalWrites {
   }
 
   private static Reply msetex(CommandContext context, List<ByteString> arguments) {
-    Options words = new Options(arguments, 1);
-    long count = words.integer(1, Integer.MAX_VALUE, "ERR invalid numkeys value");
-    if (2 * count > words.remaining()) {
+    Options parser = new Options(arguments, 1);
+    long count = parser.integer(1, Integer.MAX_VALUE, "ERR invalid numkeys value");
+    if (2 * count > parser.remaining()) {
       throw new CommandError("ERR wrong number of key-value pairs");
     }
-    List<ByteString> pairs = words.next(2 * count);
-    SetOptions options = SetOptions.ofMsetex(words);
+    List<ByteString> pairs = parser.next(2 * count);
+    SetOptions options = SetOptions.ofMsetex(parser);
     long expiresAt =
-        options.amount == null ? 0 : options.expiry.at(context, options.amount, "msetex");
-    boolean isExcluded = false;
+        options.expiryArgument == null
+            ? 0
+            : options.expiry.expiresAtMillis(context, options.expiryArgument, "msetex");
+    boolean conditionFailed = false;
     for (int i = 0; options.condition != SetOptions.Condition.ALWAYS && i < pairs.size(); i += 2) {
-      isExcluded |= options.excludes(context.peek(pairs.get(i)));
+      conditionFailed |= options.forbidsWrite(context.peek(pairs.get(i)));
     }
-    if (isExcluded) {
+    if (conditionFailed) {
       return Reply.ZERO;
     }
     for (int i = 0; i < pairs.size(); i += 2) {
       ByteString key = pairs.get(i);
-      ItemSummary kept = options.expiry == SetOptions.Expiry.KEEPTTL ? context.peek(key) : null;
+      ItemSummary existing = options.expiry == SetOptions.Expiry.KEEPTTL ? context.peek(key) : null;
       context.put(
-          key, KeyType.STRING, pairs.get(i + 1), kept == null ? expiresAt : kept.expiresAtMillis());
+          key,
+          KeyType.STRING,
+          pairs.get(i + 1),
+          existing == null ? expiresAt : existing.expiresAtMillis());
       if (expiresAt != 0) {
-        context.report(key, KeyEvent.EXPIRE); // before "set", as in Redis
+        context.notifyKeyEvent(key, KeyEvent.EXPIRE); // before "set", as in Redis
       }
-      context.report(key, KeyEvent.SET);
+      context.notifyKeyEvent(key, KeyEvent.SET);
     }
     return Reply.ONE;
   }

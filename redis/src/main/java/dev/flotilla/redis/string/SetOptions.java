@@ -35,8 +35,8 @@ final class SetOptions {
      * Returns the expiration time in epoch milliseconds for this option's argument. Valid only for
      * EX, PX, EXAT and PXAT.
      */
-    long at(CommandContext context, ByteString amount, String command) {
-      long value = Arguments.integer(amount);
+    long expiresAtMillis(CommandContext context, ByteString expiryArgument, String command) {
+      long value = Arguments.integer(expiryArgument);
       long unit = this == EX || this == EXAT ? 1000 : 1;
       long base = this == EX || this == PX ? context.now() : 0;
       if (value <= 0 || value > (Long.MAX_VALUE - base) / unit) {
@@ -51,7 +51,7 @@ final class SetOptions {
   boolean returnsOld;
 
   /** The argument of EX, PX, EXAT or PXAT, or null if none of them was given. */
-  @Nullable ByteString amount;
+  @Nullable ByteString expiryArgument;
 
   @Nullable ValueComparison comparison;
   ByteString operand = ByteString.EMPTY;
@@ -60,61 +60,61 @@ final class SetOptions {
 
   static SetOptions ofSet(List<ByteString> arguments) {
     SetOptions options = new SetOptions();
-    Options words = new Options(arguments, 3);
-    while (words.hasNext()) {
-      String word = words.keyword();
-      switch (word) {
+    Options parser = new Options(arguments, 3);
+    while (parser.hasNext()) {
+      String keyword = parser.keyword();
+      switch (keyword) {
         case "GET" -> options.returnsOld = true;
         case "IFEQ", "IFNE", "IFDEQ", "IFDNE" ->
-            options.choose(ValueComparison.valueOf(word), words.next());
-        default -> options.chooseCommon(word, words);
+            options.choose(ValueComparison.valueOf(keyword), parser.next());
+        default -> options.parseCommonOption(keyword, parser);
       }
     }
     return options;
   }
 
-  static SetOptions ofMsetex(Options words) {
+  static SetOptions ofMsetex(Options parser) {
     SetOptions options = new SetOptions();
-    while (words.hasNext()) {
-      options.chooseCommon(words.keyword(), words);
+    while (parser.hasNext()) {
+      options.parseCommonOption(parser.keyword(), parser);
     }
     return options;
   }
 
   static SetOptions ofGetex(List<ByteString> arguments) {
     SetOptions options = new SetOptions();
-    Options words = new Options(arguments, 2);
-    while (words.hasNext()) {
-      String word = words.keyword();
-      if (word.equals("PERSIST")) {
+    Options parser = new Options(arguments, 2);
+    while (parser.hasNext()) {
+      String keyword = parser.keyword();
+      if (keyword.equals("PERSIST")) {
         options.choose(Expiry.PERSIST);
       } else {
-        options.chooseTime(word, words.next());
+        options.parseExpiry(keyword, parser.next());
       }
     }
     return options;
   }
 
   /** Returns whether NX or XX forbids the write, given the key's current state. */
-  boolean excludes(@Nullable ItemSummary current) {
+  boolean forbidsWrite(@Nullable ItemSummary current) {
     return condition == (current == null ? Condition.IF_PRESENT : Condition.IF_ABSENT);
   }
 
-  private void chooseCommon(String word, Options words) {
-    switch (word) {
+  private void parseCommonOption(String keyword, Options parser) {
+    switch (keyword) {
       case "NX" -> choose(Condition.IF_ABSENT);
       case "XX" -> choose(Condition.IF_PRESENT);
       case "KEEPTTL" -> choose(Expiry.KEEPTTL);
-      default -> chooseTime(word, words.next());
+      default -> parseExpiry(keyword, parser.next());
     }
   }
 
-  private void chooseTime(String word, ByteString time) {
-    switch (word) {
-      case "EX", "PX", "EXAT", "PXAT" -> choose(Expiry.valueOf(word));
+  private void parseExpiry(String keyword, ByteString time) {
+    switch (keyword) {
+      case "EX", "PX", "EXAT", "PXAT" -> choose(Expiry.valueOf(keyword));
       default -> throw Errors.syntax();
     }
-    amount = time;
+    expiryArgument = time;
   }
 
   private void choose(ValueComparison chosen, ByteString value) {

@@ -34,9 +34,9 @@ import java.util.List;
 
 /** The commands that read and write strings and counters. */
 public final class StringCommands {
-  static final String TIMES =
+  static final String EXPIRY_SYNTAX =
       "EX seconds | PX milliseconds | EXAT unix-time-seconds | PXAT unix-time-milliseconds";
-  private static final KeyPositions PAIRS = new KeyPositions.Range(1, -1, 2);
+  private static final KeyPositions KEY_VALUE_PAIRS = new KeyPositions.Range(1, -1, 2);
 
   private StringCommands() {}
 
@@ -58,7 +58,7 @@ public final class StringCommands {
             "SET key value [NX | XX | "
                 + ValueComparison.SYNTAX
                 + "] [GET] ["
-                + TIMES
+                + EXPIRY_SYNTAX
                 + " | KEEPTTL]",
             -3,
             key,
@@ -82,7 +82,7 @@ public final class StringCommands {
             4,
             key,
             "Stores a string for so many seconds.",
-            (context, arguments) -> setFor(context, arguments, Expiry.EX, "setex"),
+            (context, arguments) -> setWithTtl(context, arguments, Expiry.EX, "setex"),
             WRITE,
             notifies(KeyEvent.SET),
             DENYOOM,
@@ -92,7 +92,7 @@ public final class StringCommands {
             4,
             key,
             "Stores a string for so many milliseconds.",
-            (context, arguments) -> setFor(context, arguments, Expiry.PX, "psetex"),
+            (context, arguments) -> setWithTtl(context, arguments, Expiry.PX, "psetex"),
             WRITE,
             notifies(KeyEvent.SET),
             DENYOOM,
@@ -118,7 +118,7 @@ public final class StringCommands {
             FAST,
             READS_STRINGS)
         .add(
-            "GETEX key [" + TIMES + " | PERSIST]",
+            "GETEX key [" + EXPIRY_SYNTAX + " | PERSIST]",
             -2,
             key,
             "Returns a string and changes its expiry.",
@@ -139,7 +139,7 @@ public final class StringCommands {
         .add(
             "MSET key value [key value ...]",
             -3,
-            PAIRS,
+            KEY_VALUE_PAIRS,
             "Stores several strings at once.",
             StringCommands::mset,
             WRITE,
@@ -148,7 +148,7 @@ public final class StringCommands {
         .add(
             "MSETNX key value [key value ...]",
             -3,
-            PAIRS,
+            KEY_VALUE_PAIRS,
             "Stores several strings if all their keys are absent.",
             StringCommands::msetnx,
             WRITE,
@@ -158,7 +158,7 @@ public final class StringCommands {
             2,
             key,
             "Adds one to an integer.",
-            (context, arguments) -> add(context, arguments.get(1), 1),
+            (context, arguments) -> incrementBy(context, arguments.get(1), 1),
             WRITE,
             notifies(KeyEvent.INCRBY),
             DENYOOM,
@@ -168,7 +168,7 @@ public final class StringCommands {
             2,
             key,
             "Subtracts one from an integer.",
-            (context, arguments) -> add(context, arguments.get(1), -1),
+            (context, arguments) -> incrementBy(context, arguments.get(1), -1),
             WRITE,
             notifies(KeyEvent.INCRBY),
             DENYOOM,
@@ -257,7 +257,10 @@ public final class StringCommands {
   private static Reply set(CommandContext context, List<ByteString> arguments) {
     ByteString key = arguments.get(1);
     SetOptions options = SetOptions.ofSet(arguments);
-    long expiresAt = options.amount == null ? 0 : options.expiry.at(context, options.amount, "set");
+    long expiresAt =
+        options.expiryArgument == null
+            ? 0
+            : options.expiry.expiresAtMillis(context, options.expiryArgument, "set");
     Reply reply = Reply.OK;
     // Only these options need the old value. Any other SET is a blind write, which cannot conflict.
     if (options.returnsOld
@@ -267,9 +270,9 @@ public final class StringCommands {
         reply = get(context, arguments);
       }
       ItemSummary old = context.peek(key);
-      if (options.excludes(old)
+      if (options.forbidsWrite(old)
           || (options.comparison != null
-              && !options.comparison.holds(Strings.get(context, key), options.operand))) {
+              && !options.comparison.isMet(Strings.get(context, key), options.operand))) {
         return options.returnsOld ? reply : Reply.NULL;
       }
       if (old != null && options.expiry == Expiry.KEEPTTL) {
@@ -280,9 +283,9 @@ public final class StringCommands {
     return reply;
   }
 
-  private static Reply setFor(
+  private static Reply setWithTtl(
       CommandContext context, List<ByteString> arguments, Expiry unit, String command) {
-    long expiresAt = unit.at(context, arguments.get(2), command);
+    long expiresAt = unit.expiresAtMillis(context, arguments.get(2), command);
     context.put(arguments.get(1), KeyType.STRING, arguments.get(3), expiresAt);
     return Reply.OK;
   }
@@ -306,8 +309,8 @@ public final class StringCommands {
     if (item == null) {
       return Reply.NULL;
     }
-    if (options.amount != null) {
-      context.expire(key, options.expiry.at(context, options.amount, "getex"));
+    if (options.expiryArgument != null) {
+      context.expire(key, options.expiry.expiresAtMillis(context, options.expiryArgument, "getex"));
     } else if (options.expiry == Expiry.PERSIST && item.expiresAtMillis() != 0) {
       context.expire(key, 0);
     }
@@ -334,7 +337,7 @@ public final class StringCommands {
     while (pairs.hasNext()) {
       ByteString key = pairs.next();
       context.put(key, KeyType.STRING, pairs.next(), 0);
-      context.report(key, KeyEvent.SET); // a repeated key is reported each time
+      context.notifyKeyEvent(key, KeyEvent.SET); // a repeated key is reported each time
     }
     return Reply.OK;
   }
@@ -354,7 +357,7 @@ public final class StringCommands {
   }
 
   private static Reply incrby(CommandContext context, List<ByteString> arguments) {
-    return add(context, arguments.get(1), Arguments.integer(arguments.get(2)));
+    return incrementBy(context, arguments.get(1), Arguments.integer(arguments.get(2)));
   }
 
   private static Reply decrby(CommandContext context, List<ByteString> arguments) {
@@ -362,10 +365,10 @@ public final class StringCommands {
     if (decrement == Long.MIN_VALUE) {
       throw new CommandError("ERR decrement would overflow");
     }
-    return add(context, arguments.get(1), -decrement);
+    return incrementBy(context, arguments.get(1), -decrement);
   }
 
-  private static Reply add(CommandContext context, ByteString key, long increment) {
+  private static Reply incrementBy(CommandContext context, ByteString key, long increment) {
     ByteString text = Strings.get(context, key);
     long old = text == null ? 0 : Arguments.integer(text);
     long sum = old + increment;
@@ -397,7 +400,7 @@ public final class StringCommands {
 
   private static Reply strlen(CommandContext context, List<ByteString> arguments) {
     ItemSummary item = context.peek(arguments.get(1));
-    if (item != null && item.type().known() != KeyType.STRING) {
+    if (item != null && item.type().requireKnown() != KeyType.STRING) {
       throw CommandError.wrongType();
     }
     return Reply.integer(item == null ? 0 : item.valueBytes());
@@ -407,8 +410,8 @@ public final class StringCommands {
     long start = Arguments.integer(arguments.get(2));
     long end = Arguments.integer(arguments.get(3));
     ByteString value = Strings.getOrEmpty(context, arguments.get(1));
-    long first = Strings.fromStart(start, value.size());
-    long last = Math.min(Strings.fromStart(end, value.size()), value.size() - 1L);
+    long first = Strings.resolveIndex(start, value.size());
+    long last = Math.min(Strings.resolveIndex(end, value.size()), value.size() - 1L);
     if (first > last || (start < 0 && start > end)) {
       return Reply.EMPTY_BULK;
     }
@@ -421,12 +424,13 @@ public final class StringCommands {
       throw new CommandError("ERR offset is out of range");
     }
     ByteString old = Strings.getOrEmpty(context, arguments.get(1));
-    ByteString part = arguments.get(3);
-    if (part.isEmpty()) {
+    ByteString replacement = arguments.get(3);
+    if (replacement.isEmpty()) {
       return Reply.integer(old.size());
     }
-    ByteString value = Strings.grown(context, old, offset, part.size());
-    context.update(arguments.get(1), KeyType.STRING, Strings.replaced(value, (int) offset, part));
+    ByteString value = Strings.padWithZeros(context, old, offset, replacement.size());
+    context.update(
+        arguments.get(1), KeyType.STRING, Strings.overwrite(value, (int) offset, replacement));
     return Reply.integer(value.size());
   }
 }

@@ -31,10 +31,11 @@ final class Strings {
   }
 
   /** Returns the value, padded with zeros to at least {@code offset + length} bytes. */
-  static ByteString grown(CommandContext context, ByteString value, long offset, int length) {
+  static ByteString padWithZeros(
+      CommandContext context, ByteString value, long offset, int length) {
     // Storing the value checks its size too, but only after the memory has been allocated.
     if (offset > context.maxValueBytes() - length) {
-      throw CommandError.exceeding(
+      throw CommandError.limitExceeded(
           RedisLimit.VALUE_SIZE,
           "ERR string exceeds maximum allowed size (limits.value-bytes is "
               + context.maxValueBytes()
@@ -49,17 +50,20 @@ final class Strings {
    * the value. A large value is not copied, which keeps many changes to one bitmap in a script or
    * pipeline cheap.
    */
-  static ByteString replaced(ByteString value, int offset, ByteString part) {
+  static ByteString overwrite(ByteString value, int offset, ByteString replacement) {
     if (value.size() > MAX_COPIED_BYTES) {
-      return value.substring(0, offset).concat(part).concat(value.substring(offset + part.size()));
+      return value
+          .substring(0, offset)
+          .concat(replacement)
+          .concat(value.substring(offset + replacement.size()));
     }
     byte[] bytes = value.toByteArray();
-    part.copyTo(bytes, offset);
+    replacement.copyTo(bytes, offset);
     return UnsafeByteOperations.unsafeWrap(bytes);
   }
 
   /** Resolves a range index. A negative index counts from the end, and is clamped to 0. */
-  static long fromStart(long index, long length) {
+  static long resolveIndex(long index, long length) {
     return index < 0 ? Math.max(0, length + index) : index;
   }
 }

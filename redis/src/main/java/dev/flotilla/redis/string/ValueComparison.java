@@ -30,7 +30,7 @@ enum ValueComparison {
    * Returns whether the condition is met. An absent key, for which {@code current} is null, differs
    * from every operand.
    */
-  boolean holds(@Nullable ByteString current, ByteString operand) {
+  boolean isMet(@Nullable ByteString current, ByteString operand) {
     return (current != null && matches(current, operand)) == (this == IFEQ || this == IFDEQ);
   }
 

@@ -57,11 +57,11 @@ record FloatLiteral(boolean negative, boolean infinite, boolean hex, String digi
         break;
       }
     }
-    Integer written = exponent(text, at, hex ? 'p' : 'e');
-    if (!anyDigit || written == null) {
+    Integer explicitExponent = exponent(text, at, hex ? 'p' : 'e');
+    if (!anyDigit || explicitExponent == null) {
       return null;
     }
-    return new FloatLiteral(negative, false, hex, digits.toString(), exponent + written);
+    return new FloatLiteral(negative, false, hex, digits.toString(), exponent + explicitExponent);
   }
 
   private static @Nullable Integer exponent(String text, int start, char letter) {

@@ -32,7 +32,7 @@ public final class Glob {
       if (pattern[at] == '*' || pattern[at] == '?' || pattern[at] == '[') {
         break;
       }
-      prefix.write(pattern[quotes(at) ? ++at : at]);
+      prefix.write(pattern[isEscape(at) ? ++at : at]);
     }
     return prefix.toByteString();
   }
@@ -47,14 +47,14 @@ public final class Glob {
     boolean isPrefix = true;
     for (int at = 0; at <= pattern.length; at++) {
       if (at < pattern.length && pattern[at] != '*' && pattern[at] != '?' && pattern[at] != '[') {
-        run.write(pattern[quotes(at) ? ++at : at]);
+        run.write(pattern[isEscape(at) ? ++at : at]);
         continue;
       }
       longest = !isPrefix && run.size() > longest.size() ? run.toByteString() : longest;
       isPrefix = false;
       run.reset();
       if (at < pattern.length && pattern[at] == '[') {
-        at = Math.abs(stepOverClass(at + 1, (byte) 0)) - 1;
+        at = Math.abs(matchClass(at + 1, (byte) 0)) - 1;
       }
     }
     return longest;
@@ -78,7 +78,7 @@ public final class Glob {
         textAtStar = position;
         continue;
       }
-      int next = at < pattern.length ? step(at, text.byteAt(position)) : -1;
+      int next = at < pattern.length ? matchElement(at, text.byteAt(position)) : -1;
       if (next >= 0) {
         at = next;
         position++;
@@ -99,14 +99,14 @@ public final class Glob {
    * Matches one byte against the pattern element at {@code at}. Returns the position of the next
    * element, or a negative number on a mismatch.
    */
-  private int step(int at, byte c) {
+  private int matchElement(int at, byte c) {
     if (pattern[at] == '?') {
       return at + 1;
     }
     if (pattern[at] == '[') {
-      return stepOverClass(at + 1, c);
+      return matchClass(at + 1, c);
     }
-    int literal = quotes(at) ? at + 1 : at;
+    int literal = isEscape(at) ? at + 1 : at;
     return pattern[literal] == c ? literal + 1 : -1;
   }
 
@@ -114,12 +114,12 @@ public final class Glob {
    * Returns the position after a character class, negated if the byte does not match. An unclosed
    * class extends to the end of the pattern.
    */
-  private int stepOverClass(int start, byte c) {
+  private int matchClass(int start, byte c) {
     boolean negated = start < pattern.length && pattern[start] == '^';
     boolean found = false;
     int at = negated ? start + 1 : start;
     for (; at < pattern.length && pattern[at] != ']'; at++) {
-      if (quotes(at)) {
+      if (isEscape(at)) {
         found |= pattern[++at] == c;
       } else if (at + 2 < pattern.length && pattern[at + 1] == '-') {
         int from = pattern[at] & 0xff;
@@ -133,7 +133,7 @@ public final class Glob {
     return (found == negated ? -1 : 1) * Math.min(at + 1, pattern.length);
   }
 
-  private boolean quotes(int at) {
+  private boolean isEscape(int at) {
     return pattern[at] == '\\' && at + 1 < pattern.length;
   }
 }

@@ -17,11 +17,11 @@ public final class LongDouble {
 
   private static final int MANTISSA_BITS = 64;
   private static final int MIN_EXPONENT = -16_445;
-  private static final int MAX_BITS = 16_384;
+  private static final int MAX_EXPONENT = 16_384;
   private static final int DECIMALS = 17;
 
   /** Infinity. Its sign is not tracked, because an infinite result is never stored. */
-  private static final LongDouble INFINITE = new LongDouble(BigInteger.ONE, MAX_BITS);
+  private static final LongDouble INFINITE = new LongDouble(BigInteger.ONE, MAX_EXPONENT);
 
   private final BigInteger mantissa;
   private final int exponent;
@@ -53,9 +53,9 @@ public final class LongDouble {
     BigInteger digits = literal.negative() ? literal.mantissa().negate() : literal.mantissa();
     LongDouble value;
     if (literal.hex()) {
-      value = nearest(digits, power);
+      value = round(digits, power);
     } else if (power >= 0) {
-      value = nearest(digits.multiply(BigInteger.TEN.pow(power)), 0);
+      value = round(digits.multiply(BigInteger.TEN.pow(power)), 0);
     } else {
       value = quotient(digits, BigInteger.TEN.pow(-power));
     }
@@ -67,34 +67,34 @@ public final class LongDouble {
     BigInteger[] result = dividend.shiftLeft(shift).divideAndRemainder(divisor);
     // Append a sticky bit for a nonzero remainder, so that rounding does not mistake the result for
     // a tie.
-    BigInteger rest = BigInteger.valueOf(result[1].signum());
-    return nearest(result[0].shiftLeft(1).add(rest), -shift - 1);
+    BigInteger stickyBit = BigInteger.valueOf(result[1].signum());
+    return round(result[0].shiftLeft(1).add(stickyBit), -shift - 1);
   }
 
   /** Rounds {@code exact * 2^power} to the nearest representable value, with ties to even. */
-  private static LongDouble nearest(BigInteger exact, int power) {
+  private static LongDouble round(BigInteger exact, int power) {
     if (exact.signum() == 0) {
       return ZERO;
     }
     BigInteger kept = exact.abs();
-    int dropped = Math.max(0, Math.max(kept.bitLength() - MANTISSA_BITS, MIN_EXPONENT - power));
-    if (dropped > 0) {
+    int droppedBits = Math.max(0, Math.max(kept.bitLength() - MANTISSA_BITS, MIN_EXPONENT - power));
+    if (droppedBits > 0) {
       boolean up =
-          kept.testBit(dropped - 1)
-              && (kept.testBit(dropped) || kept.getLowestSetBit() < dropped - 1);
-      kept = kept.shiftRight(dropped).add(up ? BigInteger.ONE : BigInteger.ZERO);
+          kept.testBit(droppedBits - 1)
+              && (kept.testBit(droppedBits) || kept.getLowestSetBit() < droppedBits - 1);
+      kept = kept.shiftRight(droppedBits).add(up ? BigInteger.ONE : BigInteger.ZERO);
     }
-    if (kept.bitLength() + power + dropped > MAX_BITS) {
+    if (kept.bitLength() + power + droppedBits > MAX_EXPONENT) {
       return INFINITE;
     }
-    return new LongDouble(exact.signum() < 0 ? kept.negate() : kept, power + dropped);
+    return new LongDouble(exact.signum() < 0 ? kept.negate() : kept, power + droppedBits);
   }
 
   /**
    * Returns whether this number is infinite. Every sum with an infinite operand counts as infinite.
    */
   public boolean isInfinite() {
-    return exponent == MAX_BITS;
+    return exponent == MAX_EXPONENT;
   }
 
   /** Returns the sum, rounded to the nearest representable value. */
@@ -103,7 +103,7 @@ public final class LongDouble {
       return INFINITE;
     }
     int power = Math.min(exponent, other.exponent);
-    return nearest(
+    return round(
         mantissa.shiftLeft(exponent - power).add(other.mantissa.shiftLeft(other.exponent - power)),
         power);
   }

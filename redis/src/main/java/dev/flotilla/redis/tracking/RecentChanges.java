@@ -22,7 +22,7 @@ final class RecentChanges {
   private long bytes;
 
   /** The arrival time of the last evicted change. Changes up to this time are no longer known. */
-  private long lastDropped;
+  private long lastEvictedArrival;
 
   /**
    * Records a change.
@@ -36,7 +36,7 @@ final class RecentChanges {
     while (bytes > MAX_BYTES) {
       Map.Entry<ByteString, Change> oldest = byKey.pollFirstEntry();
       bytes -= ENTRY_BYTES + oldest.getKey().size();
-      lastDropped = oldest.getValue().arrival;
+      lastEvictedArrival = oldest.getValue().arrival;
     }
   }
 
@@ -44,8 +44,10 @@ final class RecentChanges {
    * Returns whether a change to the key that is newer than {@code revision} may have arrived after
    * the time {@code since}.
    */
-  boolean mayHave(ByteString key, long revision, long since) {
+  boolean mayHaveChanged(ByteString key, long revision, long since) {
     Change last = byKey.get(key);
-    return last == null ? lastDropped > since : last.arrival > since && last.revision > revision;
+    return last == null
+        ? lastEvictedArrival > since
+        : last.arrival > since && last.revision > revision;
   }
 }

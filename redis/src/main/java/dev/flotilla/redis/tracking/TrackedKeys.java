@@ -6,7 +6,7 @@ import dev.flotilla.client.history.TaskLoop;
 import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.redis.pubsub.ChangeNote;
 import dev.flotilla.redis.view.RedisKeys;
-import dev.flotilla.redis.waiting.StandingWatch;
+import dev.flotilla.redis.waiting.OnDemandWatch;
 import dev.flotilla.redis.waiting.Watches;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -25,7 +25,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * this class is confined to the engine loop (the one event loop that owns the state shared by all
  * Redis connections).
  */
-public final class TrackedKeys implements StandingWatch.User {
+public final class TrackedKeys implements OnDemandWatch.Listener {
 
   /**
    * Statistics about the table.
@@ -44,14 +44,14 @@ public final class TrackedKeys implements StandingWatch.User {
   private static final long MAX_DELAY_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   /** A revision newer than any that a read can have seen, which therefore always invalidates. */
-  private static final long UNSEEN = Long.MAX_VALUE;
+  private static final long MAX_REVISION = Long.MAX_VALUE;
 
   private final TaskLoop loop;
-  private final StandingWatch watch;
+  private final OnDemandWatch watch;
   private final Set<Tracker> trackers = new LinkedHashSet<>();
-  private final Set<Tracker> ofPrefixes = new LinkedHashSet<>();
+  private final Set<Tracker> broadcastTrackers = new LinkedHashSet<>();
   private final SequencedMap<ByteString, Set<Tracker>> readers = new LinkedHashMap<>();
-  private final SequencedSet<Tracker> unsent = new LinkedHashSet<>();
+  private final SequencedSet<Tracker> trackersToFlush = new LinkedHashSet<>();
   private List<CompletableFuture<Boolean>> waiting = new ArrayList<>();
   private long bytes;
 
@@ -66,16 +66,16 @@ public final class TrackedKeys implements StandingWatch.User {
   private final RecentChanges recent = new RecentChanges();
 
   /** Whether changes may currently be missing, because the watch is down or lagging. */
-  private boolean inDoubt = true;
+  private boolean mayMissChanges = true;
 
   /** The last {@link #clock} value at which changes may have been missing. */
-  private long lastDoubt;
+  private long lastGapClock;
 
   private long watchStarts;
 
   public TrackedKeys(Watches watches, TaskLoop loop) {
     this.loop = loop;
-    this.watch = new StandingWatch(watches, loop, RedisKeys.ALL_DATABASES, EventFilter.NOTES, this);
+    this.watch = new OnDemandWatch(watches, loop, RedisKeys.ALL_DATABASES, EventFilter.NOTES, this);
   }
 
   /**
@@ -84,10 +84,10 @@ public final class TrackedKeys implements StandingWatch.User {
    */
   long add(Tracker tracker) {
     trackers.add(tracker);
-    if (tracker.listensToPrefixes()) {
-      ofPrefixes.add(tracker);
+    if (tracker.isBroadcast()) {
+      broadcastTrackers.add(tracker);
     }
-    watch.need();
+    watch.ensureOpen();
     return loop.environment().random().nextLong() | 1;
   }
 
@@ -107,8 +107,8 @@ public final class TrackedKeys implements StandingWatch.User {
             if (!begun.isDone()) {
               // The client proceeds without a live watch, and may fill its cache through other
               // connections.
-              inDoubt = true;
-              lastDoubt = clock.incrementAndGet();
+              mayMissChanges = true;
+              lastGapClock = clock.incrementAndGet();
               begun.complete(false);
             }
           });
@@ -126,7 +126,7 @@ public final class TrackedKeys implements StandingWatch.User {
 
   /** Returns whether invalidations are currently being delivered on time. */
   public boolean isCurrent() {
-    return !inDoubt && watch.isLive();
+    return !mayMissChanges && watch.isLive();
   }
 
   public Counts counts() {
@@ -134,17 +134,17 @@ public final class TrackedKeys implements StandingWatch.User {
         trackers.size(),
         readers.size(),
         trackers.stream().mapToLong(tracker -> tracker.keys.size()).sum(),
-        ofPrefixes.stream()
+        broadcastTrackers.stream()
             .flatMap(tracker -> tracker.mode().prefixes().stream())
             .distinct()
             .count());
   }
 
   void remove(Tracker tracker) {
-    forgetKeysOf(tracker);
+    untrackAll(tracker);
     trackers.remove(tracker);
-    ofPrefixes.remove(tracker);
-    unsent.remove(tracker);
+    broadcastTrackers.remove(tracker);
+    trackersToFlush.remove(tracker);
   }
 
   /**
@@ -160,18 +160,21 @@ public final class TrackedKeys implements StandingWatch.User {
    * value at which it started.
    */
   boolean mayHaveChanged(ByteString key, long revision, long since) {
-    return inDoubt || !watch.isLive() || lastDoubt > since || recent.mayHave(key, revision, since);
+    return mayMissChanges
+        || !watch.isLive()
+        || lastGapClock > since
+        || recent.mayHaveChanged(key, revision, since);
   }
 
-  void remember(ByteString key, long revision, Tracker tracker) {
+  void track(ByteString key, long revision, Tracker tracker) {
     // Copy the key, because it may be a slice that retains a whole command's buffer.
-    ByteString kept = tracker.keys.containsKey(key) ? null : ByteString.copyFrom(key.toByteArray());
-    if (kept != null) {
-      tracker.keys.put(kept, revision);
-      readers.computeIfAbsent(kept, _ -> LinkedHashSet.newLinkedHashSet(1)).add(tracker);
+    ByteString copy = tracker.keys.containsKey(key) ? null : ByteString.copyFrom(key.toByteArray());
+    if (copy != null) {
+      tracker.keys.put(copy, revision);
+      readers.computeIfAbsent(copy, _ -> LinkedHashSet.newLinkedHashSet(1)).add(tracker);
       bytes += ENTRY_BYTES + key.size();
     }
-    makeRoom();
+    evictOverLimit();
   }
 
   public long maxKeys() {
@@ -181,20 +184,20 @@ public final class TrackedKeys implements StandingWatch.User {
   /** Sets the limit on tracked keys. Any thread may read or set this limit. */
   public void setMaxKeys(long count) {
     maxKeys = count;
-    loop.execute(this::makeRoom);
+    loop.execute(this::evictOverLimit);
     loop.execute(this::flush);
   }
 
-  private void makeRoom() {
+  private void evictOverLimit() {
     while (bytes > MAX_BYTES || (maxKeys > 0 && readers.size() > maxKeys)) {
-      invalidate(readers.firstEntry().getKey(), UNSEEN, 0);
+      invalidate(readers.firstEntry().getKey(), MAX_REVISION, 0);
     }
   }
 
   /**
    * Stops tracking a key for one connection. Returns false if that connection was not tracking it.
    */
-  boolean forget(ByteString key, Tracker tracker) {
+  boolean untrack(ByteString key, Tracker tracker) {
     if (tracker.keys.remove(key) == null) {
       return false;
     }
@@ -204,27 +207,27 @@ public final class TrackedKeys implements StandingWatch.User {
     return true;
   }
 
-  void forgetKeysOf(Tracker tracker) {
-    List.copyOf(tracker.keys.keySet()).forEach(key -> forget(key, tracker));
+  void untrackAll(Tracker tracker) {
+    List.copyOf(tracker.keys.keySet()).forEach(key -> untrack(key, tracker));
   }
 
   private void invalidate(ByteString key, long revision, long origin) {
     for (Tracker tracker : List.copyOf(readers.getOrDefault(key, Set.of()))) {
       if (revision > tracker.keys.getOrDefault(key, 0L)
-          && (origin == 0 || origin != tracker.mark())) {
-        forget(key, tracker);
+          && (origin == 0 || origin != tracker.originTag())) {
+        untrack(key, tracker);
         tracker.invalidate(key);
       }
     }
   }
 
-  void sendSoon(Tracker tracker) {
-    unsent.add(tracker);
+  void markForFlush(Tracker tracker) {
+    trackersToFlush.add(tracker);
   }
 
   void flush() {
-    while (!unsent.isEmpty()) {
-      unsent.removeFirst().send();
+    while (!trackersToFlush.isEmpty()) {
+      trackersToFlush.removeFirst().send();
     }
   }
 
@@ -236,25 +239,25 @@ public final class TrackedKeys implements StandingWatch.User {
   }
 
   @Override
-  public void begun() {
+  public void onLive() {
     watchStarts++;
-    caughtUp();
+    onCaughtUp();
   }
 
-  private void caughtUp() {
+  private void onCaughtUp() {
     // Clients may have missed invalidations while the watch was down or lagging.
-    if (inDoubt && lastDoubt > 0) {
-      tellAllToForget();
+    if (mayMissChanges && lastGapClock > 0) {
+      invalidateAllClients();
     }
-    inDoubt = false;
-    lastDoubt = clock.incrementAndGet();
-    List<CompletableFuture<Boolean>> served = waiting;
+    mayMissChanges = false;
+    lastGapClock = clock.incrementAndGet();
+    List<CompletableFuture<Boolean>> futures = waiting;
     waiting = new ArrayList<>();
-    served.forEach(begun -> begun.complete(true));
+    futures.forEach(begun -> begun.complete(true));
   }
 
   @Override
-  public void changed(List<Event> events) {
+  public void onEvents(List<Event> events) {
     for (Event event : events) {
       ByteString key = event.getKv().getKey();
       if (event.getNoted() || RedisKeys.databaseOf(key) < 0) {
@@ -264,8 +267,8 @@ public final class TrackedKeys implements StandingWatch.User {
       long revision = revisionOf(event);
       recent.add(key, revision, clock.incrementAndGet());
       invalidate(key, revision, origin);
-      for (Tracker tracker : ofPrefixes) {
-        if (origin == 0 || origin != tracker.mark()) {
+      for (Tracker tracker : broadcastTrackers) {
+        if (origin == 0 || origin != tracker.originTag()) {
           tracker.invalidate(key);
         }
       }
@@ -277,36 +280,36 @@ public final class TrackedKeys implements StandingWatch.User {
   private static long revisionOf(Event event) {
     long version = event.getKv().getVersion();
     // An expiry event carries the revision of the expired value.
-    return version == 0 ? UNSEEN : version + (event.getExpired() ? 1 : 0);
+    return version == 0 ? MAX_REVISION : version + (event.getExpired() ? 1 : 0);
   }
 
   @Override
-  public void stillLive() {
+  public void onTickWhileLive() {
     watch.checkProgress(
         MAX_DELAY_NANOS,
-        passed -> {
-          if (!passed) {
-            interrupted();
-          } else if (inDoubt && watch.isLive()) {
-            caughtUp();
+        upToDate -> {
+          if (!upToDate) {
+            onInterrupted();
+          } else if (mayMissChanges && watch.isLive()) {
+            onCaughtUp();
           }
         });
   }
 
   @Override
-  public void interrupted() {
-    if (!inDoubt) {
-      inDoubt = true;
-      tellAllToForget();
+  public void onInterrupted() {
+    if (!mayMissChanges) {
+      mayMissChanges = true;
+      invalidateAllClients();
     }
   }
 
-  private void tellAllToForget() {
-    List.copyOf(trackers).forEach(Tracker::forgetAll);
+  private void invalidateAllClients() {
+    List.copyOf(trackers).forEach(Tracker::invalidateAll);
   }
 
   @Override
-  public void stillInterrupted() {
+  public void onTickWhileInterrupted() {
     waiting.removeIf(CompletableFuture::isDone);
   }
 }

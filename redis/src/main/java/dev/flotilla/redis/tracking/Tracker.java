@@ -29,8 +29,8 @@ public final class Tracker {
 
   private long origin;
 
-  private final TrackedKeys all;
-  private final InvalidationInbox own;
+  private final TrackedKeys table;
+  private final InvalidationInbox ownInbox;
   private TrackingMode mode;
   private @Nullable Redirect redirect;
 
@@ -40,14 +40,14 @@ public final class Tracker {
    */
   private Map<ByteString, Set<ByteString>> unsent = new LinkedHashMap<>();
 
-  private boolean mustForgetAll;
+  private boolean mustInvalidateAll;
 
   /**
    * Creates a tracker, which has no effect before {@link #start}. May be called from any thread.
    */
-  public Tracker(TrackedKeys all, InvalidationInbox own, TrackingMode mode) {
-    this.all = all;
-    this.own = own;
+  public Tracker(TrackedKeys table, InvalidationInbox ownInbox, TrackingMode mode) {
+    this.table = table;
+    this.ownInbox = ownInbox;
 
     this.mode = mode;
   }
@@ -57,22 +57,22 @@ public final class Tracker {
   }
 
   /** Starts tracking, or changes the mode. The mode must not change to or from broadcast. */
-  public void start(TrackingMode next, @Nullable Redirect to) {
-    mode = next;
-    redirect = to;
-    origin = origin == 0 ? all.add(this) : origin;
+  public void start(TrackingMode newMode, @Nullable Redirect newRedirect) {
+    mode = newMode;
+    redirect = newRedirect;
+    origin = origin == 0 ? table.add(this) : origin;
   }
 
   /**
    * Returns the origin ID with which this connection must tag its writes for NOLOOP, or 0 if NOLOOP
    * is off.
    */
-  public long mark() {
+  public long originTag() {
     return mode.noLoop() ? origin : 0;
   }
 
-  boolean listensToPrefixes() {
-    return mode.choice() == TrackingMode.Choice.BROADCAST;
+  boolean isBroadcast() {
+    return mode.scope() == TrackingMode.Scope.BROADCAST;
   }
 
   /**
@@ -83,80 +83,80 @@ public final class Tracker {
    * @param changed the keys that the command has written, with their new revisions. These keys are
    *     invalidated immediately, so that the client reads its own writes
    */
-  public void replied(long since, Map<ByteString, Long> read, Map<ByteString, Long> changed) {
+  public void onReply(long since, Map<ByteString, Long> read, Map<ByteString, Long> changed) {
     for (ByteString key : changed.keySet()) {
-      if (!mode.noLoop() && all.forget(key, this)) {
+      if (!mode.noLoop() && table.untrack(key, this)) {
         invalidate(key);
       }
     }
     read.forEach((key, revision) -> {
-      if (!mode.noLoop() && !listensToPrefixes() && changed.getOrDefault(key, 0L) > revision) {
+      if (!mode.noLoop() && !isBroadcast() && changed.getOrDefault(key, 0L) > revision) {
         invalidate(key); // the command has overwritten what it read
         return;
       }
-      if (all.mayHaveChanged(key, revision, since)) {
-        all.forget(key, this);
+      if (table.mayHaveChanged(key, revision, since)) {
+        table.untrack(key, this);
         invalidate(key);
       }
       // Track the key even if it was just invalidated, because Lettuce may process an invalidation
       // before it caches the value.
-      if (!listensToPrefixes()) {
-        all.remember(key, revision, this);
+      if (!isBroadcast()) {
+        table.track(key, revision, this);
       }
     });
-    all.flush();
+    table.flush();
   }
 
   /**
    * Makes the client flush its whole cache. The tracked keys are first invalidated by name, because
    * Lettuce ignores the flush message.
    */
-  public void forgetAll() {
+  public void invalidateAll() {
     keys.keySet().forEach(this::invalidate);
-    mustForgetAll = true;
-    all.forgetKeysOf(this);
+    mustInvalidateAll = true;
+    table.untrackAll(this);
     send();
   }
 
   void invalidate(ByteString key) {
     ByteString name = key.substring(RedisKeys.prefix(RedisKeys.databaseOf(key)).size());
-    ByteString prefix = listensToPrefixes() ? mode.prefixOf(name) : name;
+    ByteString prefix = isBroadcast() ? mode.prefixOf(name) : name;
     if (prefix == null) {
       return;
     }
-    KeyInterval only = KeyInterval.ofKey(key);
-    boolean mayRead = own.mayRead(only);
+    KeyInterval keyRange = KeyInterval.ofKey(key);
+    boolean mayRead = ownInbox.mayRead(keyRange);
     if (mayRead
-        && (redirect == null || redirect.inbox.isClosed() || redirect.inbox.mayRead(only))) {
+        && (redirect == null || redirect.inbox.isClosed() || redirect.inbox.mayRead(keyRange))) {
       unsent.computeIfAbsent(prefix, _ -> new LinkedHashSet<>()).add(name);
-    } else if (mayRead || !listensToPrefixes()) {
+    } else if (mayRead || !isBroadcast()) {
       // The client may have cached the key, but the receiver is not permitted to see its name.
-      mustForgetAll = true;
+      mustInvalidateAll = true;
     }
-    all.sendSoon(this);
+    table.markForFlush(this);
   }
 
   void send() {
     Map<ByteString, Set<ByteString>> names = unsent;
     unsent = new LinkedHashMap<>();
-    names.values().forEach(ofPrefix -> send(Reply.bulks(List.copyOf(ofPrefix))));
-    if (mustForgetAll) {
-      mustForgetAll = false;
+    names.values().forEach(batch -> send(Reply.bulks(List.copyOf(batch))));
+    if (mustInvalidateAll) {
+      mustInvalidateAll = false;
       send(Reply.NULL);
     }
   }
 
   private void send(Reply names) {
     if (redirect == null) {
-      own.invalidate(names, false);
+      ownInbox.invalidate(names, false);
     } else if (redirect.inbox.isClosed()) {
-      own.redirectBroken(redirect.id);
+      ownInbox.redirectBroken(redirect.id);
     } else {
       redirect.inbox.invalidate(names, true);
     }
   }
 
   public void close() {
-    all.remove(this);
+    table.remove(this);
   }
 }

@@ -35,11 +35,11 @@ public final class CollectionScan {
    */
   public CollectionScan(List<ByteString> arguments) {
     this.arguments = arguments;
-    this.cursor = cursor(arguments.get(2));
+    this.cursor = parseCursor(arguments.get(2));
   }
 
   /** Parses a cursor as C's {@code strtoul} does, so it may be empty or have a sign. */
-  public static long cursor(ByteString argument) {
+  public static long parseCursor(ByteString argument) {
     String text = argument.toString(StandardCharsets.ISO_8859_1);
     try {
       return text.startsWith("-") && !text.startsWith("-+")

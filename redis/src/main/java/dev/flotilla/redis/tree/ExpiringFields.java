@@ -30,27 +30,27 @@ final class ExpiringFields {
   private final long shift;
 
   private long watermark;
-  private long expired;
+  private long expiredCount;
 
   ExpiringFields(PageStore store) {
     FieldExpiry header = Objects.requireNonNullElse(store.root.fieldExpiry, FieldExpiry.NONE);
-    store.root.addFurtherTrees();
+    store.root.addAuxiliaryTrees();
     this.store = store;
     byName = new Tree(store, 1, store.sizes.hashRootBytes() / 2);
     byDeadline = new Tree(store, 2);
     shift = header.shift();
     watermark = header.watermark();
-    expired = header.expiredFields();
+    expiredCount = header.expiredFields();
   }
 
   /** Returns the number of fields that have not expired. */
   long size() {
-    return Math.max(0, byName.size() - expired);
+    return Math.max(0, byName.size() - expiredCount);
   }
 
   /** Returns the number of expired fields that are still stored. */
-  long expired() {
-    return expired;
+  long expiredCount() {
+    return expiredCount;
   }
 
   long watermark() {
@@ -62,7 +62,7 @@ final class ExpiringFields {
   }
 
   boolean isInRoot() {
-    return byName.top().isLeaf() && byDeadline.top().isLeaf();
+    return byName.root().isLeaf() && byDeadline.root().isLeaf();
   }
 
   private boolean isLive(HashField field) {
@@ -101,7 +101,7 @@ final class ExpiringFields {
   private boolean removeDeadline(HashField field) {
     byDeadline.remove(byDeadline.find(key(field.expiresAtMillis(), field.name())));
     if (!isLive(field)) {
-      expired = Math.max(0, expired - 1);
+      expiredCount = Math.max(0, expiredCount - 1);
     }
     return isLive(field);
   }
@@ -112,7 +112,7 @@ final class ExpiringFields {
    */
   void expireUpTo(long nowMillis) {
     watermark = nowMillis;
-    expired = byDeadline.find(key(nowMillis + 1, ByteString.EMPTY)).rank();
+    expiredCount = byDeadline.find(key(nowMillis + 1, ByteString.EMPTY)).rank();
     store.markRootChanged();
   }
 
@@ -123,7 +123,7 @@ final class ExpiringFields {
   void removeExpired(int count) {
     long bytesLeft = (long) count * store.sizes.pageBytes();
     long removed = 0;
-    for (Deadline due : deadlines().piece(0, Math.min(count, expired))) {
+    for (Deadline due : deadlines().boundedRange(0, Math.min(count, expiredCount))) {
       TreePath path = byName.find(due.name.toByteArray());
       bytesLeft -= path.leafBytes();
       byName.remove(path);
@@ -133,18 +133,18 @@ final class ExpiringFields {
       }
     }
     byDeadline.removeRange(0, removed);
-    expired -= removed;
+    expiredCount -= removed;
     if (store.incomplete() && count < REMOVAL_READ_AHEAD && bytesLeft >= 0) {
       var _ =
           lookUp(
-              deadlines().piece(0, Math.min(REMOVAL_READ_AHEAD, expired)),
+              deadlines().boundedRange(0, Math.min(REMOVAL_READ_AHEAD, expiredCount)),
               (long) REMOVAL_READ_AHEAD * store.sizes.pageBytes());
     }
   }
 
   /** Returns all live fields, in no particular order. */
   List<HashField> all() {
-    return expired > size()
+    return expiredCount > size()
         ? range(0, size())
         : fields().range(0, Long.MAX_VALUE, PagePrefetch.RANGE).stream()
             .filter(this::isLive)
@@ -154,16 +154,18 @@ final class ExpiringFields {
   /** Returns a range of the live fields, ranked by deadline. */
   List<HashField> range(long from, long to) {
     return lookUp(
-        deadlines().range(expired + from, expired + to, PagePrefetch.RANGE), Long.MAX_VALUE);
+        deadlines().range(expiredCount + from, expiredCount + to, PagePrefetch.RANGE),
+        Long.MAX_VALUE);
   }
 
   /** Returns a prefix of {@link #range} that is limited in bytes. */
-  List<HashField> piece(long from, long to) {
-    return lookUp(deadlines().piece(expired + from, expired + to), TreeReader.SLICE_BYTES);
+  List<HashField> boundedRange(long from, long to) {
+    return lookUp(
+        deadlines().boundedRange(expiredCount + from, expiredCount + to), TreeReader.SLICE_BYTES);
   }
 
   List<HashField> at(long rank) {
-    return lookUp(deadlines().at(new long[] {expired + rank}), Long.MAX_VALUE);
+    return lookUp(deadlines().at(new long[] {expiredCount + rank}), Long.MAX_VALUE);
   }
 
   Slice<HashField> scan(long cursor, long count) {
@@ -196,13 +198,13 @@ final class ExpiringFields {
    * stored.
    */
   @Nullable FieldExpiry header(boolean hasPersistentFields) {
-    watermark = expired == 0 ? 0 : watermark;
+    watermark = expiredCount == 0 ? 0 : watermark;
     if (byDeadline.size() == 0) {
       return null;
     }
     long emptyAt = hasPersistentFields ? 0 : deadlineAt(byDeadline.size() - 1);
     return new FieldExpiry(
-        0, emptyAt, size() == 0 ? 0 : deadlineAt(expired), watermark, shift, expired);
+        0, emptyAt, size() == 0 ? 0 : deadlineAt(expiredCount), watermark, shift, expiredCount);
   }
 
   private long deadlineAt(long rank) {
@@ -223,15 +225,15 @@ final class ExpiringFields {
     return new HashField(
         leaf.key(index),
         value.substring(0, value.size() - Long.BYTES),
-        timeOf(leaf.valueNumber(index)));
+        decodeDeadline(leaf.valueNumber(index)));
   }
 
   private Deadline deadline(Page leaf, int index) {
     return new Deadline(
-        timeOf(leaf.keyNumber(index, 0, Long.BYTES)), leaf.keyFrom(index, Long.BYTES));
+        decodeDeadline(leaf.keyNumber(index, 0, Long.BYTES)), leaf.keyFrom(index, Long.BYTES));
   }
 
-  private long timeOf(long stored) {
+  private long decodeDeadline(long stored) {
     return (stored ^ Long.MIN_VALUE) + shift;
   }
 

@@ -32,7 +32,7 @@ public final class GroupConsumers {
 
   private final StreamGroups trees;
   private final long group;
-  private final Map<Long, ByteString> knownNames = new HashMap<>();
+  private final Map<Long, ByteString> nameCache = new HashMap<>();
 
   GroupConsumers(StreamGroups trees, long group) {
     this.trees = trees;
@@ -70,10 +70,10 @@ public final class GroupConsumers {
    * command is rerun.
    */
   public ByteString nameOf(long number) {
-    return knownNames.computeIfAbsent(
+    return nameCache.computeIfAbsent(
         number,
         _ -> {
-          ByteString name = trees.names.get(key(group, number));
+          ByteString name = trees.consumerNames.get(key(group, number));
           if (name == null && !trees.store.incomplete()) {
             throw CommandError.unreadable();
           }
@@ -88,8 +88,8 @@ public final class GroupConsumers {
    * @throws LimitExceeded if the name is too long
    */
   public Consumer create(ByteString name, long nowMillis) {
-    Consumer consumer = new Consumer(name, trees.numberFor(name), nowMillis, NEVER);
-    trees.names.put(key(group, consumer.number), name.toByteArray());
+    Consumer consumer = new Consumer(name, trees.allocateNumber(name), nowMillis, NEVER);
+    trees.consumerNames.put(key(group, consumer.number), name.toByteArray());
     update(consumer);
     return consumer;
   }
@@ -104,11 +104,11 @@ public final class GroupConsumers {
   /** Removes a consumer with its pending entries, and returns the number of those entries. */
   public long remove(Consumer consumer) {
     trees.consumers.remove(key(consumer.name.toByteArray(), group));
-    trees.names.remove(key(group, consumer.number));
+    trees.consumerNames.remove(key(group, consumer.number));
     return new PendingEntries(trees, group).removeAllOf(consumer);
   }
 
-  static Consumer consumer(Page leaf, int index) {
+  static Consumer decodeConsumer(Page leaf, int index) {
     ByteBuffer value = leaf.value(index).asReadOnlyByteBuffer();
     return new Consumer(
         leaf.keyFrom(index, KeyedTree.NUMBER_BYTES),

@@ -20,19 +20,19 @@ final class KeyedTree<T> {
     this.entries = entries;
   }
 
-  /** Returns a key that consists of the numbers followed by {@code rest}. */
-  static byte[] key(byte[] rest, long... numbers) {
+  /** Returns a key that consists of the numbers followed by {@code suffix}. */
+  static byte[] key(byte[] suffix, long... numbers) {
     int start = numbers.length * NUMBER_BYTES;
-    byte[] key = new byte[start + rest.length];
+    byte[] key = new byte[start + suffix.length];
     for (int i = 0; i < numbers.length; i++) {
       PageBytes.putFixed(key, i * NUMBER_BYTES, NUMBER_BYTES, numbers[i]);
     }
-    System.arraycopy(rest, 0, key, start, rest.length);
+    System.arraycopy(suffix, 0, key, start, suffix.length);
     return key;
   }
 
   static byte[] key(long... numbers) {
-    return key(PageBytes.NONE, numbers);
+    return key(PageBytes.EMPTY, numbers);
   }
 
   long size() {

@@ -20,7 +20,7 @@ public final class LiveHashes {
   private static final int TOLERATED_BACKLOG = 1_024;
 
   /** The cost of removing an expired field, relative to the cost of rewriting a live one. */
-  private static final int REBUILD_ADVANTAGE = 16;
+  private static final int REMOVAL_COST_RATIO = 16;
 
   private LiveHashes() {}
 
@@ -81,7 +81,7 @@ public final class LiveHashes {
    */
   public static void limitBacklog(TreeHash hash, int newDeadlines) {
     ExpiringFields fields = hash.expiring();
-    if (fields != null && fields.expired() > Math.max(TOLERATED_BACKLOG, hash.size())) {
+    if (fields != null && fields.expiredCount() > Math.max(TOLERATED_BACKLOG, hash.size())) {
       fields.removeExpired(newDeadlines);
     }
   }
@@ -93,18 +93,18 @@ public final class LiveHashes {
   public static boolean reclaim(CommandContext context, ByteString key, int count) {
     TreeHash hash = open(context, key);
     ExpiringFields fields = hash.expiring();
-    if (fields == null || fields.expired() == 0 || hash.incomplete()) {
+    if (fields == null || fields.expiredCount() == 0 || hash.incomplete()) {
       return false;
     }
     boolean isRebuilt =
-        fields.expired() > Math.max(count, hash.size())
+        fields.expiredCount() > Math.max(count, hash.size())
             && fields.size() <= count
-            && hash.size() <= (long) REBUILD_ADVANTAGE * count
+            && hash.size() <= (long) REMOVAL_COST_RATIO * count
             && hash.rebuild();
     if (!isRebuilt) {
       fields.removeExpired(count);
     }
     hash.save();
-    return !isRebuilt && fields.expired() > 0;
+    return !isRebuilt && fields.expiredCount() > 0;
   }
 }

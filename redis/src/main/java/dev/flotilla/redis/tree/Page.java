@@ -3,7 +3,7 @@ package dev.flotilla.redis.tree;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.flotilla.redis.view.CommandError;
-import dev.flotilla.redis.view.TreeForm;
+import dev.flotilla.redis.view.TreeSchema;
 import java.util.Arrays;
 
 /**
@@ -20,10 +20,10 @@ final class Page {
   private static final int SPARE_BYTES = 128;
 
   // The offsets of the fields of a child pointer, counted backwards from the end of its entry.
-  private static final int NUMBER = 25;
-  private static final int ELEMENTS = 19;
-  private static final int BYTES = 14;
-  private static final int STAMP = 8;
+  private static final int CHILD_NUMBER = 25;
+  private static final int CHILD_ELEMENTS = 19;
+  private static final int CHILD_BYTES = 14;
+  private static final int CHILD_STAMP = 8;
 
   final int height;
 
@@ -49,20 +49,20 @@ final class Page {
   private long bytesBelow;
 
   Page(int height) {
-    this(height, PageBytes.NONE);
+    this(height, PageBytes.EMPTY);
   }
 
   private Page(int height, byte[] data) {
     this.height = height;
     this.data = data;
-    this.starts = new int[Math.clamp(data.length / NUMBER, 16, 128)];
+    this.starts = new int[Math.clamp(data.length / CHILD_NUMBER, 16, 128)];
   }
 
-  static Page ofEntries(TreeForm form, int height, ByteString entries) {
-    return ofEntries(form, height, entries, PageBytes.NONE);
+  static Page ofEntries(TreeSchema schema, int height, ByteString entries) {
+    return ofEntries(schema, height, entries, PageBytes.EMPTY);
   }
 
-  private static Page ofEntries(TreeForm form, int height, ByteString entries, byte[] buffer) {
+  private static Page ofEntries(TreeSchema schema, int height, ByteString entries, byte[] buffer) {
     if (height < 0 || height > MAX_HEIGHT) {
       throw CommandError.unreadable();
     }
@@ -71,24 +71,24 @@ final class Page {
     Page page = new Page(height, fits ? buffer : new byte[length + SPARE_BYTES]);
     entries.copyTo(page.data, 0);
     for (int at = 0; at < length; ) {
-      int keyEnd = PageBytes.endOf(page.data, at, length);
-      int end = PageBytes.endOf(page.data, keyEnd, length);
-      if (end < 0 || !page.isEntry(form, at, keyEnd, end)) {
+      int keyEnd = PageBytes.fieldEnd(page.data, at, length);
+      int end = PageBytes.fieldEnd(page.data, keyEnd, length);
+      if (end < 0 || !page.isValidEntry(schema, at, keyEnd, end)) {
         throw CommandError.unreadable();
       }
       at = end;
       page.reserveEntry();
       page.starts[++page.count] = at;
-      page.sum(page.count - 1, 1);
+      page.adjustTotals(page.count - 1, 1);
     }
     return page;
   }
 
-  private boolean isEntry(TreeForm form, int start, int keyEnd, int end) {
+  private boolean isValidEntry(TreeSchema schema, int start, int keyEnd, int end) {
     return isLeaf()
-        ? form.key().allows(keyEnd - PageBytes.contentOf(data, start))
-            && form.value().allows(end - PageBytes.contentOf(data, keyEnd))
-        : end - keyEnd == NUMBER + 1;
+        ? schema.key().allows(keyEnd - PageBytes.contentStart(data, start))
+            && schema.value().allows(end - PageBytes.contentStart(data, keyEnd))
+        : end - keyEnd == CHILD_NUMBER + 1;
   }
 
   /**
@@ -97,12 +97,12 @@ final class Page {
    * @param buffer a reusable buffer; a leaf that fits is decoded into it, and is valid only until
    *     the buffer's next use
    */
-  static Page ofPart(TreeForm form, long number, long stamp, ByteString part, byte[] buffer) {
+  static Page ofPart(TreeSchema schema, long number, long stamp, ByteString part, byte[] buffer) {
     if (part.size() <= HEADER_BYTES || part.byteAt(0) != PageBytes.FORMAT) {
       throw CommandError.unreadable();
     }
     Page page =
-        ofEntries(form, part.byteAt(HEADER_BYTES - 1), part.substring(HEADER_BYTES), buffer);
+        ofEntries(schema, part.byteAt(HEADER_BYTES - 1), part.substring(HEADER_BYTES), buffer);
     page.number = number;
     page.stamp = stamp;
     page.stored = part;
@@ -165,11 +165,11 @@ final class Page {
   }
 
   int keyStart(int index) {
-    return PageBytes.contentOf(data, starts[index]);
+    return PageBytes.contentStart(data, starts[index]);
   }
 
   int keyEnd(int index) {
-    return PageBytes.endOf(data, starts[index], data.length);
+    return PageBytes.fieldEnd(data, starts[index], data.length);
   }
 
   int keyLength(int index) {
@@ -190,7 +190,7 @@ final class Page {
   }
 
   long keyNumber(int index, int offset, int width) {
-    return PageBytes.fixed(data, keyStart(index) + offset, width);
+    return PageBytes.getFixed(data, keyStart(index) + offset, width);
   }
 
   int compareKey(int index, byte[] key) {
@@ -220,7 +220,7 @@ final class Page {
   }
 
   int valueLength(int index) {
-    return starts[index + 1] - PageBytes.contentOf(data, keyEnd(index));
+    return starts[index + 1] - PageBytes.contentStart(data, keyEnd(index));
   }
 
   ByteString value(int index) {
@@ -240,53 +240,53 @@ final class Page {
   }
 
   long childNumber(int index) {
-    return field(index, NUMBER, ELEMENTS);
+    return field(index, CHILD_NUMBER, CHILD_ELEMENTS);
   }
 
   long childElements(int index) {
-    return field(index, ELEMENTS, BYTES);
+    return field(index, CHILD_ELEMENTS, CHILD_BYTES);
   }
 
   long childBytes(int index) {
-    return field(index, BYTES, STAMP);
+    return field(index, CHILD_BYTES, CHILD_STAMP);
   }
 
   long childStamp(int index) {
-    return field(index, STAMP, 0);
+    return field(index, CHILD_STAMP, 0);
   }
 
   void insertChild(int index, byte[] separator, Page child) {
-    insert(index, separator, UnsafeByteOperations.unsafeWrap(new byte[NUMBER]));
+    insert(index, separator, UnsafeByteOperations.unsafeWrap(new byte[CHILD_NUMBER]));
     setChild(index, child);
   }
 
   void setChild(int index, Page child) {
-    sum(index, -1);
+    adjustTotals(index, -1);
     int end = starts[index + 1];
-    PageBytes.putFixed(data, end - NUMBER, NUMBER - ELEMENTS, child.number);
-    PageBytes.putFixed(data, end - ELEMENTS, ELEMENTS - BYTES, child.elements());
-    PageBytes.putFixed(data, end - BYTES, BYTES - STAMP, child.leafBytes());
-    PageBytes.putFixed(data, end - STAMP, STAMP, child.stamp);
-    sum(index, 1);
+    PageBytes.putFixed(data, end - CHILD_NUMBER, CHILD_NUMBER - CHILD_ELEMENTS, child.number);
+    PageBytes.putFixed(data, end - CHILD_ELEMENTS, CHILD_ELEMENTS - CHILD_BYTES, child.elements());
+    PageBytes.putFixed(data, end - CHILD_BYTES, CHILD_BYTES - CHILD_STAMP, child.leafBytes());
+    PageBytes.putFixed(data, end - CHILD_STAMP, CHILD_STAMP, child.stamp);
+    adjustTotals(index, 1);
   }
 
   void insert(int index, byte[] key, ByteString value) {
     int keyField = PageBytes.varintBytes(key.length) + key.length;
-    int at = open(index, keyField + PageBytes.varintBytes(value.size()) + value.size());
+    int at = openGap(index, keyField + PageBytes.varintBytes(value.size()) + value.size());
     System.arraycopy(key, 0, data, PageBytes.putVarint(data, at, key.length), key.length);
     value.copyTo(data, PageBytes.putVarint(data, at + keyField, value.size()));
   }
 
   void append(Page source, int index) {
     int bytes = source.entryBytes(index);
-    int at = open(count, bytes);
+    int at = openGap(count, bytes);
     System.arraycopy(source.data, source.starts[index], data, at, bytes);
-    sum(count - 1, 1);
+    adjustTotals(count - 1, 1);
   }
 
   void remove(int from, int to) {
     for (int i = from; i < to; i++) {
-      sum(i, -1);
+      adjustTotals(i, -1);
     }
     int bytes = starts[to] - starts[from];
     System.arraycopy(data, starts[to], data, starts[from], length() - starts[to]);
@@ -305,7 +305,7 @@ final class Page {
     bytesBelow = source.bytesBelow;
   }
 
-  private void sum(int child, int sign) {
+  private void adjustTotals(int child, int sign) {
     if (!isLeaf()) {
       elementsBelow += sign * childElements(child);
       bytesBelow += sign * childBytes(child);
@@ -317,7 +317,7 @@ final class Page {
   }
 
   /** Opens a gap for a new entry, and returns its offset. */
-  private int open(int index, int bytes) {
+  private int openGap(int index, int bytes) {
     int length = length();
     if (length + bytes > data.length) {
       data = Arrays.copyOf(data, length + bytes + Math.max(SPARE_BYTES, length / 2));

@@ -10,7 +10,7 @@ import java.nio.ByteOrder;
  */
 final class PageBytes {
   static final byte FORMAT = 1;
-  static final byte[] NONE = new byte[0];
+  static final byte[] EMPTY = new byte[0];
 
   private static final VarHandle LONGS =
       MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
@@ -21,7 +21,7 @@ final class PageBytes {
     return (long) LONGS.get(bytes, offset);
   }
 
-  static long fixed(byte[] bytes, int offset, int width) {
+  static long getFixed(byte[] bytes, int offset, int width) {
     long value = 0;
     for (int i = 0; i < width; i++) {
       value = value << 8 | (bytes[offset + i] & 0xff);
@@ -57,7 +57,7 @@ final class PageBytes {
   }
 
   /** Returns the offset of the content of the length-prefixed field at {@code offset}. */
-  static int contentOf(byte[] bytes, int offset) {
+  static int contentStart(byte[] bytes, int offset) {
     int at = offset;
     while (bytes[at] < 0) {
       at++;
@@ -69,15 +69,15 @@ final class PageBytes {
    * Returns the end offset of the length-prefixed field at {@code offset}, or -1 if the field
    * extends beyond {@code limit}.
    */
-  static int endOf(byte[] bytes, int offset, int limit) {
+  static int fieldEnd(byte[] bytes, int offset, int limit) {
     if (offset >= 0 && offset < limit && bytes[offset] >= 0) {
       int end = offset + 1 + bytes[offset];
       return end <= limit ? end : -1;
     }
-    return endOfLong(bytes, offset, limit);
+    return longFieldEnd(bytes, offset, limit);
   }
 
-  private static int endOfLong(byte[] bytes, int offset, int limit) {
+  private static int longFieldEnd(byte[] bytes, int offset, int limit) {
     int length = 0;
     for (int at = offset, shift = 0; at >= 0 && at < limit && shift < 28; shift += 7) {
       byte next = bytes[at++];

@@ -20,31 +20,31 @@ public final class PageCache {
    * A page larger than the capacity divided by this number is not cached, because it would evict
    * too many others.
    */
-  private static final int MAX_SHARE = 8;
+  private static final int MAX_ENTRY_DIVISOR = 8;
 
-  private record Name(ByteString key, long number) {}
+  private record PageId(ByteString key, long number) {}
 
   /** A set of pages in LRU order. */
-  private static final class Shelf {
-    final LinkedHashMap<Name, ByteString> parts = new LinkedHashMap<>(16, 0.75f, true);
+  private static final class Segment {
+    final LinkedHashMap<PageId, ByteString> parts = new LinkedHashMap<>(16, 0.75f, true);
     long bytes;
 
-    void add(Name name, ByteString part) {
-      parts.put(name, part);
-      bytes += weight(name.key, part);
+    void add(PageId id, ByteString part) {
+      parts.put(id, part);
+      bytes += weight(id.key, part);
     }
 
-    void remove(Name name) {
-      ByteString part = parts.remove(name);
+    void remove(PageId id) {
+      ByteString part = parts.remove(id);
       if (part != null) {
-        bytes -= weight(name.key, part);
+        bytes -= weight(id.key, part);
       }
     }
   }
 
   private final LongSupplier limit;
-  private final Shelf innerPages = new Shelf();
-  private final Shelf others = new Shelf();
+  private final Segment innerPages = new Segment();
+  private final Segment leafPages = new Segment();
 
   public PageCache(long maxBytes) {
     this(() -> maxBytes);
@@ -72,10 +72,10 @@ public final class PageCache {
   }
 
   public synchronized @Nullable ByteString get(ByteString key, long number, long stamp) {
-    Name name = new Name(key, number);
-    ByteString part = innerPages.parts.get(name);
+    PageId id = new PageId(key, number);
+    ByteString part = innerPages.parts.get(id);
     if (part == null) {
-      part = others.parts.get(name);
+      part = leafPages.parts.get(id);
     }
     return part != null && hasStamp(part, stamp) ? part : null;
   }
@@ -88,10 +88,10 @@ public final class PageCache {
    */
   public synchronized void put(ByteString key, long number, ByteString part) {
     remove(key, number);
-    if (weight(key, part) > limit.getAsLong() / MAX_SHARE) {
+    if (weight(key, part) > limit.getAsLong() / MAX_ENTRY_DIVISOR) {
       return;
     }
-    (Page.isInner(part) ? innerPages : others).add(new Name(key, number), part);
+    (Page.isInner(part) ? innerPages : leafPages).add(new PageId(key, number), part);
     trim();
   }
 
@@ -99,20 +99,20 @@ public final class PageCache {
   public synchronized void trim() {
     long maxBytes = limit.getAsLong();
     while (bytes() > maxBytes) {
-      Shelf shelf = innerPages.bytes > maxBytes / 2 ? innerPages : others;
-      shelf.remove(shelf.parts.firstEntry().getKey());
+      Segment segment = innerPages.bytes > maxBytes / 2 ? innerPages : leafPages;
+      segment.remove(segment.parts.firstEntry().getKey());
     }
   }
 
   /** Removes a page, for example because it has been deleted. */
   public synchronized void remove(ByteString key, long number) {
-    Name name = new Name(key, number);
-    innerPages.remove(name);
-    others.remove(name);
+    PageId id = new PageId(key, number);
+    innerPages.remove(id);
+    leafPages.remove(id);
   }
 
   public synchronized long bytes() {
-    return innerPages.bytes + others.bytes;
+    return innerPages.bytes + leafPages.bytes;
   }
 
   private static long weight(ByteString key, ByteString part) {

@@ -12,29 +12,30 @@ import java.util.List;
  */
 public final class PageDiff {
   /** The number of unchanged bytes below which a second splice costs more than it saves. */
-  private static final int WORTH_A_SPLICE = 24;
+  private static final int SPLICE_OVERHEAD_BYTES = 24;
 
   /**
    * An encoded page with the boundaries of its entries. Trailing bytes that cannot be parsed count
    * as one final entry.
    */
-  private static final class Pieces {
+  private static final class EncodedPage {
     final byte[] bytes;
     final int headerEnd;
     int[] starts = new int[0];
     int count;
 
-    Pieces(ByteString part) {
-      bytes = part.toByteArray();
+    EncodedPage(ByteString page) {
+      bytes = page.toByteArray();
       headerEnd = Math.min(Page.HEADER_BYTES, bytes.length);
     }
 
-    void cut() {
+    void parseEntries() {
       starts = new int[128];
       int end = headerEnd;
       starts[0] = end;
       while (end < bytes.length) {
-        int next = PageBytes.endOf(bytes, PageBytes.endOf(bytes, end, bytes.length), bytes.length);
+        int next =
+            PageBytes.fieldEnd(bytes, PageBytes.fieldEnd(bytes, end, bytes.length), bytes.length);
         end = next < 0 ? bytes.length : next;
         if (count + 1 == starts.length) {
           starts = Arrays.copyOf(starts, 4 * starts.length);
@@ -44,13 +45,13 @@ public final class PageDiff {
     }
   }
 
-  private final Pieces before;
-  private final Pieces after;
+  private final EncodedPage before;
+  private final EncodedPage after;
   private final List<Splice> splices = new ArrayList<>(2);
 
   private PageDiff(ByteString before, ByteString after) {
-    this.before = new Pieces(before);
-    this.after = new Pieces(after);
+    this.before = new EncodedPage(before);
+    this.after = new EncodedPage(after);
   }
 
   /**
@@ -71,17 +72,17 @@ public final class PageDiff {
         before.bytes.length,
         after.headerEnd,
         after.bytes.length,
-        WORTH_A_SPLICE)) {
+        SPLICE_OVERHEAD_BYTES)) {
       compareEntries();
     }
   }
 
   private void compareEntries() {
-    before.cut();
-    after.cut();
+    before.parseEntries();
+    after.parseEntries();
     int oldEnd = before.count;
     int newEnd = after.count;
-    while (oldEnd > 0 && newEnd > 0 && same(oldEnd - 1, newEnd - 1)) {
+    while (oldEnd > 0 && newEnd > 0 && entriesEqual(oldEnd - 1, newEnd - 1)) {
       oldEnd--;
       newEnd--;
     }
@@ -89,7 +90,7 @@ public final class PageDiff {
     int newFrom = 0;
     for (int entry = 0; entry < newEnd; entry++) {
       int match = oldFrom;
-      while (match < oldEnd && !same(match, entry)) {
+      while (match < oldEnd && !entriesEqual(match, entry)) {
         match++;
       }
       if (match < oldEnd) {
@@ -101,7 +102,7 @@ public final class PageDiff {
     replace(oldFrom, oldEnd, newFrom, newEnd);
   }
 
-  private boolean same(int oldEntry, int newEntry) {
+  private boolean entriesEqual(int oldEntry, int newEntry) {
     return Arrays.equals(
         before.bytes,
         before.starts[oldEntry],
@@ -126,16 +127,16 @@ public final class PageDiff {
    * Adds one splice that covers everything from the first to the last differing byte.
    *
    * @return false, without adding a splice, if it would both remove and insert more than {@code
-   *     most} bytes
+   *     maxBytes} bytes
    */
-  private boolean replaceBytes(int oldFrom, int oldTo, int newFrom, int newTo, int most) {
+  private boolean replaceBytes(int oldFrom, int oldTo, int newFrom, int newTo, int maxBytes) {
     int head = Arrays.mismatch(before.bytes, oldFrom, oldTo, after.bytes, newFrom, newTo);
     if (head < 0) {
       return true;
     }
     int shorter = Math.min(oldTo - oldFrom, newTo - newFrom) - head;
     int tail = commonTail(oldTo, newTo, shorter);
-    if (shorter - tail > most) {
+    if (shorter - tail > maxBytes) {
       return false;
     }
     splices.add(
@@ -148,14 +149,14 @@ public final class PageDiff {
     return true;
   }
 
-  private int commonTail(int oldTo, int newTo, int most) {
+  private int commonTail(int oldTo, int newTo, int maxBytes) {
     int tail = 0;
-    while (tail + Long.BYTES <= most
+    while (tail + Long.BYTES <= maxBytes
         && PageBytes.longAt(before.bytes, oldTo - tail - Long.BYTES)
             == PageBytes.longAt(after.bytes, newTo - tail - Long.BYTES)) {
       tail += Long.BYTES;
     }
-    while (tail < most && before.bytes[oldTo - tail - 1] == after.bytes[newTo - tail - 1]) {
+    while (tail < maxBytes && before.bytes[oldTo - tail - 1] == after.bytes[newTo - tail - 1]) {
       tail++;
     }
     return tail;

@@ -19,16 +19,16 @@ enum PagePrefetch {
     this.pages = pages;
   }
 
-  void around(PageStore store, Page parent, int index) {
+  void prefetchSiblings(PageStore store, Page parent, int index) {
     // Only leaves are prefetched. An inner page covers a wide range, and its leaves are unknown
     // until it has been read.
     if (parent.height == 1) {
-      along(store, parent, index, 1);
-      along(store, parent, index, -1);
+      prefetchInDirection(store, parent, index, 1);
+      prefetchInDirection(store, parent, index, -1);
     }
   }
 
-  private void along(PageStore store, Page parent, int index, int step) {
+  private void prefetchInDirection(PageStore store, Page parent, int index, int step) {
     long bytes = (long) pages * store.sizes.pageBytes();
     for (int i = index + step; i >= 0 && i < parent.count(); i += step) {
       bytes -= Math.max(parent.childBytes(i), store.sizes.pageBytes());

@@ -1,6 +1,6 @@
 package dev.flotilla.redis.tree;
 
-import dev.flotilla.redis.view.TreeForm.Order;
+import dev.flotilla.redis.view.TreeSchema.Order;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -85,11 +85,11 @@ final class PageSplit {
     }
   }
 
-  static boolean isDue(Page page, PageSizes sizes) {
-    return isDue(page, page.count(), page.length(), sizes);
+  static boolean needsSplit(Page page, PageSizes sizes) {
+    return needsSplit(page, page.count(), page.length(), sizes);
   }
 
-  private static boolean isDue(Page page, int entries, int bytes, PageSizes sizes) {
+  private static boolean needsSplit(Page page, int entries, int bytes, PageSizes sizes) {
     return bytes > sizes.pageBytes() && entries >= (page.isLeaf() ? 2 : MIN_CHILDREN);
   }
 
@@ -100,21 +100,24 @@ final class PageSplit {
   static List<Piece> of(PageStore store, Order order, Page page, Growth growth) {
     PageSplit split = new PageSplit(store, order, page);
     int count = page.count();
-    if (order == Order.HASH || growth == Growth.MIDDLE || !isDue(page, store.sizes)) {
+    if (order == Order.HASH || growth == Growth.MIDDLE || !needsSplit(page, store.sizes)) {
       split.halve(0, count);
     } else {
-      int cut = growth == Growth.FRONT ? 1 : count - 1;
-      split.halve(0, cut);
-      split.halve(cut, count);
+      int splitAt = growth == Growth.FRONT ? 1 : count - 1;
+      split.halve(0, splitAt);
+      split.halve(splitAt, count);
     }
     return split.pieces;
   }
 
   private void halve(int from, int to) {
-    int cut = isDue(page, to - from, offsets[to] - offsets[from], sizes) ? middle(from, to) : -1;
-    if (cut >= 0) {
-      halve(from, cut);
-      halve(cut, to);
+    int splitAt =
+        needsSplit(page, to - from, offsets[to] - offsets[from], sizes)
+            ? bestSplitPoint(from, to)
+            : -1;
+    if (splitAt >= 0) {
+      halve(from, splitAt);
+      halve(splitAt, to);
       return;
     }
     // Keep the entries in their original order, so that the delta against the stored page consists
@@ -125,28 +128,28 @@ final class PageSplit {
     for (int entry : entries) {
       piece.append(page, entry);
     }
-    pieces.add(new Piece(from == 0 ? PageBytes.NONE : separator(from), piece, entries));
+    pieces.add(new Piece(from == 0 ? PageBytes.EMPTY : separator(from), piece, entries));
   }
 
   /** Returns the split point that divides the bytes most evenly, or -1 if there is none. */
-  private int middle(int from, int to) {
-    int least = page.isLeaf() ? 1 : MIN_CHILDREN / 2;
+  private int bestSplitPoint(int from, int to) {
+    int minEntries = page.isLeaf() ? 1 : MIN_CHILDREN / 2;
     int best = -1;
     int bestDifference = Integer.MAX_VALUE;
-    for (int cut = from + least; cut <= to - least; cut++) {
-      int difference = Math.abs(2 * offsets[cut] - offsets[from] - offsets[to]);
+    for (int splitAt = from + minEntries; splitAt <= to - minEntries; splitAt++) {
+      int difference = Math.abs(2 * offsets[splitAt] - offsets[from] - offsets[to]);
       if (difference < bestDifference
-          && !(byHash && hashes[sorted[cut - 1]] == hashes[sorted[cut]])) {
-        best = cut;
+          && !(byHash && hashes[sorted[splitAt - 1]] == hashes[sorted[splitAt]])) {
+        best = splitAt;
         bestDifference = difference;
       }
     }
     return best;
   }
 
-  private byte[] separator(int cut) {
-    int left = sorted[cut - 1];
-    int right = sorted[cut];
+  private byte[] separator(int splitAt) {
+    int left = sorted[splitAt - 1];
+    int right = sorted[splitAt];
     if (byHash) {
       // The hashes between the two elements go to the smaller element's page, so that few lookups
       // have to read a large element.

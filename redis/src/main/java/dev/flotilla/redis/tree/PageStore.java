@@ -10,7 +10,7 @@ import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.KeyView;
 import dev.flotilla.redis.view.LimitExceeded;
 import dev.flotilla.redis.view.RedisLimit;
-import dev.flotilla.redis.view.TreeForm;
+import dev.flotilla.redis.view.TreeSchema;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -46,7 +46,7 @@ final class PageStore {
    */
   private static final long MAX_TOUCHED_BYTES_IF_LARGE = 64L << 30;
 
-  private static final int LEAST_PAGE_BYTES = 512;
+  private static final int MIN_CHARGED_BYTES = 512;
 
   /** The estimated object overhead and spare capacity of a decoded page. */
   private static final int PAGE_OVERHEAD_BYTES = 400;
@@ -61,7 +61,7 @@ final class PageStore {
   private final KeyView view;
   private final ByteString key;
   private final @Nullable Item item;
-  private final Map<Long, Page> held = new LinkedHashMap<>();
+  private final Map<Long, Page> workingSet = new LinkedHashMap<>();
   private final List<Long> removed = new ArrayList<>();
   private @Nullable Hasher64 hasher;
   private long touchedBytes;
@@ -121,9 +121,9 @@ final class PageStore {
   }
 
   /** Returns a child page that may be modified, or null if it is not loaded yet. */
-  @Nullable Page child(TreeForm form, Page parent, int index) {
-    Page child = peek(form, parent, index, PageBytes.NONE);
-    if (child != null && held.put(child.number, child) == null) {
+  @Nullable Page child(TreeSchema schema, Page parent, int index) {
+    Page child = peek(schema, parent, index, PageBytes.EMPTY);
+    if (child != null && workingSet.put(child.number, child) == null) {
       limits.requirePages(heapBytes(child));
     }
     return child;
@@ -135,9 +135,9 @@ final class PageStore {
    * @param buffer a reusable buffer; a leaf that is decoded into it is valid only until the
    *     buffer's next use
    */
-  @Nullable Page peek(TreeForm form, Page parent, int index, byte[] buffer) {
+  @Nullable Page peek(TreeSchema schema, Page parent, int index, byte[] buffer) {
     long number = parent.childNumber(index);
-    Page child = held.get(number);
+    Page child = workingSet.get(number);
     if (child == null) {
       long stamp = parent.childStamp(index);
       ByteString part = view.part(key, number, stamp);
@@ -146,7 +146,7 @@ final class PageStore {
         incomplete = true;
         return null;
       }
-      child = Page.ofPart(form, number, stamp, part, buffer);
+      child = Page.ofPart(schema, number, stamp, part, buffer);
     }
     if (child.height != parent.height - 1
         || child.elements() != parent.childElements(index)
@@ -164,14 +164,14 @@ final class PageStore {
    * Waits for a child page instead of rerunning the command, as described in {@link
    * KeyView#streamParts}.
    */
-  void stream(Page parent, int index, Supplier<List<Long>> window) {
-    if (!held.containsKey(parent.childNumber(index))) {
+  void streamChild(Page parent, int index, Supplier<List<Long>> window) {
+    if (!workingSet.containsKey(parent.childNumber(index))) {
       view.streamParts(key, parent.childNumber(index), parent.childStamp(index), window);
     }
   }
 
   private void charge(int pageBytes) {
-    touchedBytes += Math.max(pageBytes, LEAST_PAGE_BYTES);
+    touchedBytes += Math.max(pageBytes, MIN_CHARGED_BYTES);
     if (touchedBytes > MAX_TOUCHED_BYTES_IF_LARGE) {
       throw new LimitExceeded(
           RedisLimit.TIME,
@@ -186,7 +186,7 @@ final class PageStore {
   /** Requests that a child page be fetched along with any missing pages. */
   void prefetch(Page parent, int index) {
     long number = parent.childNumber(index);
-    if (!held.containsKey(number)) {
+    if (!workingSet.containsKey(number)) {
       view.prefetchPart(key, number, parent.childStamp(index));
     }
   }
@@ -194,8 +194,8 @@ final class PageStore {
   /** Adds a new page, and allocates its part number. */
   void add(Page page) {
     limits.requirePages(PAGE_OVERHEAD_BYTES);
-    page.number = root.numbers.take();
-    held.put(page.number, page);
+    page.number = root.partNumbers.allocate();
+    workingSet.put(page.number, page);
     markChanged(page);
   }
 
@@ -212,24 +212,24 @@ final class PageStore {
 
   void remove(long number) {
     charge(0);
-    Page page = held.remove(number);
+    Page page = workingSet.remove(number);
     limits.requirePages(page == null ? REMOVAL_BYTES : -heapBytes(page));
     if (page == null || !page.stored.isEmpty()) {
       removed.add(number);
     }
-    root.numbers.release(number);
+    root.partNumbers.release(number);
   }
 
   /**
    * Empties all trees in constant time. The key's Raft group garbage-collects the old parts later.
    */
   void clear() {
-    for (int i = 0; i < root.tops.length; i++) {
-      root.tops[i] = new Page(0);
+    for (int i = 0; i < root.rootPages.length; i++) {
+      root.rootPages[i] = new Page(0);
     }
-    root.numbers.releaseAll();
+    root.partNumbers.releaseAll();
     root.fieldExpiry = null;
-    held.clear();
+    workingSet.clear();
     removed.clear();
     changed = true;
     dropsParts = true;
@@ -259,7 +259,7 @@ final class PageStore {
       view.deletePart(key, number);
     }
     removed.clear();
-    for (Iterator<Page> pages = held.values().iterator(); pages.hasNext(); ) {
+    for (Iterator<Page> pages = workingSet.values().iterator(); pages.hasNext(); ) {
       Page page = pages.next();
       if (limits.isLarge()) {
         pages.remove(); // avoids having every page in memory twice

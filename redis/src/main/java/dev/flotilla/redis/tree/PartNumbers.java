@@ -18,12 +18,12 @@ import java.util.TreeMap;
  * therefore leak numbers, but 48 bits last for centuries even without any reuse.
  */
 final class PartNumbers {
-  private static final int STORED_RANGES = 16;
+  private static final int MAX_STORED_RANGES = 16;
 
   /**
    * A new run starts only in a free range of at least {@link #next} divided by this many numbers.
    */
-  private static final int LONG_RUN_SHARE = 4;
+  private static final int LONG_RUN_DIVISOR = 4;
 
   private static final long MAX_NUMBER = (1L << 48) - 1;
 
@@ -33,23 +33,23 @@ final class PartNumbers {
   /** The free ranges below {@link #next}, as a map from inclusive start to exclusive end. */
   private final TreeMap<Long, Long> ranges = new TreeMap<>();
 
-  private long lastTaken;
+  private long lastAllocated;
 
-  long take() {
-    long number = ranges.containsKey(lastTaken + 1) ? lastTaken + 1 : startOfLongRun();
+  long allocate() {
+    long number = ranges.containsKey(lastAllocated + 1) ? lastAllocated + 1 : startOfLongRun();
     Long end = ranges.remove(number);
     if (end == null) {
       next++;
     } else if (number + 1 < end) {
       ranges.put(number + 1, end);
     }
-    lastTaken = number;
+    lastAllocated = number;
     return number;
   }
 
   private long startOfLongRun() {
     for (Map.Entry<Long, Long> range : ranges.entrySet()) {
-      if (range.getValue() - range.getKey() >= next / LONG_RUN_SHARE) {
+      if (range.getValue() - range.getKey() >= next / LONG_RUN_DIVISOR) {
         return range.getKey();
       }
     }
@@ -79,15 +79,15 @@ final class PartNumbers {
 
   void releaseAll() {
     next = 1;
-    lastTaken = 0;
+    lastAllocated = 0;
     ranges.clear();
   }
 
   void readFrom(CodedInputStream in) throws IOException {
     next = in.readUInt64();
-    lastTaken = Math.clamp(in.readUInt64(), 0, MAX_NUMBER);
+    lastAllocated = Math.clamp(in.readUInt64(), 0, MAX_NUMBER);
     int count = in.readUInt32();
-    if (next < 1 || next > MAX_NUMBER || count < 0 || count > STORED_RANGES) {
+    if (next < 1 || next > MAX_NUMBER || count < 0 || count > MAX_STORED_RANGES) {
       throw CommandError.unreadable();
     }
     for (int i = 0; i < count; i++) {
@@ -105,22 +105,22 @@ final class PartNumbers {
    * encoded size.
    */
   int trim() {
-    if (ranges.size() > STORED_RANGES) {
+    if (ranges.size() > MAX_STORED_RANGES) {
       ranges.entrySet().stream()
           .sorted(Comparator.comparingLong(range -> range.getKey() - range.getValue()))
-          .skip(STORED_RANGES)
+          .skip(MAX_STORED_RANGES)
           .map(Map.Entry::getKey)
           .toList()
           .forEach(ranges::remove);
     }
     return (2 + 2 * ranges.size())
-            * CodedOutputStream.computeUInt64SizeNoTag(Math.max(next, lastTaken))
+            * CodedOutputStream.computeUInt64SizeNoTag(Math.max(next, lastAllocated))
         + 1;
   }
 
   void writeTo(CodedOutputStream out) throws IOException {
     out.writeUInt64NoTag(next);
-    out.writeUInt64NoTag(lastTaken);
+    out.writeUInt64NoTag(lastAllocated);
     out.writeUInt32NoTag(ranges.size());
     for (Map.Entry<Long, Long> range : ranges.entrySet()) {
       out.writeUInt64NoTag(range.getKey());

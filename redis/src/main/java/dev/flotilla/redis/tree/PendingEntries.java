@@ -36,8 +36,8 @@ public final class PendingEntries {
   }
 
   public long countOf(Consumer consumer) {
-    return trees.owned.startOf(group, consumer.number() + 1)
-        - trees.owned.startOf(group, consumer.number());
+    return trees.pendingByConsumer.startOf(group, consumer.number() + 1)
+        - trees.pendingByConsumer.startOf(group, consumer.number());
   }
 
   public @Nullable Pending get(Id id) {
@@ -73,26 +73,26 @@ public final class PendingEntries {
   }
 
   private List<Id> idsOf(Consumer owner, Id first, Id last, long count) {
-    return trees.owned.range(
-        trees.owned.countBelow(keyOf(owner.number(), first), false),
-        trees.owned.countBelow(keyOf(owner.number(), last), true),
+    return trees.pendingByConsumer.range(
+        trees.pendingByConsumer.countBelow(keyOf(owner.number(), first), false),
+        trees.pendingByConsumer.countBelow(keyOf(owner.number(), last), true),
         count);
   }
 
   /** Requests the pages into which the consumer's entries after this ID will be inserted. */
   public void prefetch(Consumer consumer, Id id) {
     var _ = get(id);
-    var _ = trees.owned.get(keyOf(consumer.number(), id));
+    var _ = trees.pendingByConsumer.get(keyOf(consumer.number(), id));
   }
 
   /** Adds or updates an entry, possibly changing its owner. Returns whether the entry is new. */
   public boolean put(Pending entry) {
-    Pending old = trees.pending.put(keyOf(entry.id), value(entry));
+    Pending old = trees.pending.put(keyOf(entry.id), encodeValue(entry));
     if (old == null || old.consumer != entry.consumer) {
       if (old != null) {
-        trees.owned.remove(keyOf(old.consumer, entry.id));
+        trees.pendingByConsumer.remove(keyOf(old.consumer, entry.id));
       }
-      trees.owned.put(keyOf(entry.consumer, entry.id), PageBytes.NONE);
+      trees.pendingByConsumer.put(keyOf(entry.consumer, entry.id), PageBytes.EMPTY);
     }
     return old == null;
   }
@@ -101,7 +101,7 @@ public final class PendingEntries {
   public boolean remove(Id id) {
     Pending old = trees.pending.remove(keyOf(id));
     if (old != null) {
-      trees.owned.remove(keyOf(old.consumer, id));
+      trees.pendingByConsumer.remove(keyOf(old.consumer, id));
     }
     return old != null;
   }
@@ -112,7 +112,7 @@ public final class PendingEntries {
       // This consumer owns all pending entries, so range removals suffice. They skip reading the
       // leaves, and so can handle the large backlog of a sole consumer that never acknowledges.
       trees.pending.removeFirst(group, count);
-      trees.owned.removeFirst(group, count);
+      trees.pendingByConsumer.removeFirst(group, count);
     } else {
       idsOf(owner, Id.MIN, Id.MAX, count).forEach(this::remove);
     }
@@ -127,7 +127,7 @@ public final class PendingEntries {
     return key(TreeStream.key(id), group, consumer);
   }
 
-  private static byte[] value(Pending entry) {
+  private static byte[] encodeValue(Pending entry) {
     int width = Long.BYTES - Long.numberOfLeadingZeros(entry.deliveries | 1) / Byte.SIZE;
     byte[] rest = new byte[Long.BYTES + width];
     PageBytes.putFixed(rest, 0, Long.BYTES, entry.deliveredAtMillis);
@@ -135,13 +135,13 @@ public final class PendingEntries {
     return key(rest, entry.consumer);
   }
 
-  static Pending pending(Page leaf, int index) {
+  static Pending decodePending(Page leaf, int index) {
     byte[] value = leaf.value(index).toByteArray();
     int rest = NUMBER_BYTES + Long.BYTES;
     return new Pending(
         TreeStream.id(leaf, index, NUMBER_BYTES),
-        PageBytes.fixed(value, 0, NUMBER_BYTES),
+        PageBytes.getFixed(value, 0, NUMBER_BYTES),
         PageBytes.longAt(value, NUMBER_BYTES),
-        PageBytes.fixed(value, rest, value.length - rest));
+        PageBytes.getFixed(value, rest, value.length - rest));
   }
 }

@@ -27,8 +27,8 @@ final class RootRecord {
   static final ByteString IMPORT_PLACEHOLDER = ByteString.copyFromUtf8("\0import");
 
   private final KeyType type;
-  final PartNumbers numbers = new PartNumbers();
-  Page[] tops;
+  final PartNumbers partNumbers = new PartNumbers();
+  Page[] rootPages;
   ByteString header = ByteString.EMPTY;
 
   /**
@@ -48,8 +48,8 @@ final class RootRecord {
 
   RootRecord(KeyType type) {
     this.type = type;
-    tops = new Page[type.trees().size()];
-    Arrays.setAll(tops, _ -> new Page(0));
+    rootPages = new Page[type.trees().size()];
+    Arrays.setAll(rootPages, _ -> new Page(0));
   }
 
   static RootRecord decode(KeyType type, ByteString value) {
@@ -68,48 +68,49 @@ final class RootRecord {
       }
       root.header = in.readBytes();
       byte[] seed = in.readByteArray();
-      if (!isNoneOr(type.headerBytes(), root.header.size()) || !isNoneOr(Long.BYTES, seed.length)) {
+      if (!isEmptyOrSize(type.headerBytes(), root.header.size())
+          || !isEmptyOrSize(Long.BYTES, seed.length)) {
         throw CommandError.unreadable();
       }
-      root.seed = PageBytes.fixed(seed, 0, seed.length);
-      root.numbers.readFrom(in);
-      root.readTops(in, 0);
+      root.seed = PageBytes.getFixed(seed, 0, seed.length);
+      root.partNumbers.readFrom(in);
+      root.readRootPages(in, 0);
       if (!in.isAtEnd() || root.fieldExpiry != null) {
         root.lastNumber = in.readUInt64();
-        root.addFurtherTrees();
-        root.readTops(in, type.trees().size());
-        if (!root.hasFurtherTrees() || !root.fitsFurtherTrees()) {
+        root.addAuxiliaryTrees();
+        root.readRootPages(in, type.trees().size());
+        if (!root.hasAuxiliaryTrees() || !root.auxiliaryTreesAreValid()) {
           throw CommandError.unreadable();
         }
       }
       if (!in.isAtEnd()) {
         throw CommandError.unreadable();
       }
-    } catch (IOException cutOff) {
+    } catch (IOException truncated) {
       throw CommandError.unreadable();
     }
     return root;
   }
 
-  private boolean fitsFurtherTrees() {
+  private boolean auxiliaryTreesAreValid() {
     if (fieldExpiry == null) {
       return type.hasHeader() && lastNumber >= 1 && lastNumber <= MAX_NUMBER;
     }
     return lastNumber == 0
-        && tops[1].elements() == tops[2].elements()
-        && fieldExpiry.expiredFields() <= tops[1].elements();
+        && rootPages[1].elements() == rootPages[2].elements()
+        && fieldExpiry.expiredFields() <= rootPages[1].elements();
   }
 
   /** Returns the number of elements, excluding expired hash fields. */
   long elements() {
-    return tops[0].elements()
-        + (fieldExpiry == null ? 0 : tops[1].elements() - fieldExpiry.expiredFields());
+    return rootPages[0].elements()
+        + (fieldExpiry == null ? 0 : rootPages[1].elements() - fieldExpiry.expiredFields());
   }
 
-  private void readTops(CodedInputStream in, int first) throws IOException {
-    for (int i = first; i < tops.length; i++) {
-      tops[i] = Page.ofEntries(type.tree(i), in.readRawByte(), in.readBytes());
-      if (!tops[i].isLeaf() && tops[i].count() == 0) {
+  private void readRootPages(CodedInputStream in, int first) throws IOException {
+    for (int i = first; i < rootPages.length; i++) {
+      rootPages[i] = Page.ofEntries(type.tree(i), in.readRawByte(), in.readBytes());
+      if (!rootPages[i].isLeaf() && rootPages[i].count() == 0) {
         throw CommandError.unreadable();
       }
     }
@@ -119,51 +120,51 @@ final class RootRecord {
    * Creates the type's auxiliary trees if they are absent. They are stored only if at least one is
    * nonempty.
    */
-  void addFurtherTrees() {
-    int known = tops.length;
-    tops = Arrays.copyOf(tops, type.trees().size() + type.furtherTrees().size());
-    for (int i = known; i < tops.length; i++) {
-      tops[i] = new Page(0);
+  void addAuxiliaryTrees() {
+    int existing = rootPages.length;
+    rootPages = Arrays.copyOf(rootPages, type.trees().size() + type.auxiliaryTrees().size());
+    for (int i = existing; i < rootPages.length; i++) {
+      rootPages[i] = new Page(0);
     }
   }
 
-  boolean hasFurtherTrees() {
-    return furtherBytes() > 0;
+  boolean hasAuxiliaryTrees() {
+    return auxiliaryBytes() > 0;
   }
 
   /** Returns the total size of the leaves of the auxiliary trees. */
-  long furtherBytes() {
+  long auxiliaryBytes() {
     long bytes = 0;
-    for (int i = type.trees().size(); i < tops.length; i++) {
-      bytes += tops[i].leafBytes();
+    for (int i = type.trees().size(); i < rootPages.length; i++) {
+      bytes += rootPages[i].leafBytes();
     }
     return bytes;
   }
 
   /** Allocates an unused number for a consumer group or a consumer. */
-  long takeNumber() {
+  long allocateNumber() {
     if (lastNumber == MAX_NUMBER) {
       throw CommandError.unreadable();
     }
     return ++lastNumber;
   }
 
-  private static boolean isNoneOr(int bytes, int found) {
+  private static boolean isEmptyOrSize(int bytes, int found) {
     return found == 0 || found == bytes;
   }
 
   ByteString encode() {
-    int most = 3 * FIELD_OVERHEAD + header.size() + Long.BYTES;
-    most += fieldExpiry == null ? 0 : FieldExpiry.BYTES;
+    int maxBytes = 3 * FIELD_OVERHEAD + header.size() + Long.BYTES;
+    maxBytes += fieldExpiry == null ? 0 : FieldExpiry.BYTES;
     boolean hasParts = false;
-    for (Page top : tops) {
-      most += FIELD_OVERHEAD + top.length();
-      hasParts |= !top.isLeaf();
+    for (Page rootPage : rootPages) {
+      maxBytes += FIELD_OVERHEAD + rootPage.length();
+      hasParts |= !rootPage.isLeaf();
     }
     if (!hasParts) {
-      numbers.releaseAll();
+      partNumbers.releaseAll();
     }
-    byte[] value = new byte[most + numbers.trim()];
+    byte[] value = new byte[maxBytes + partNumbers.trim()];
     CodedOutputStream out = CodedOutputStream.newInstance(value);
     try {
       if (fieldExpiry != null) {
@@ -171,21 +172,21 @@ final class RootRecord {
       }
       out.writeRawByte(PageBytes.FORMAT);
       out.writeBytesNoTag(header);
-      out.writeByteArrayNoTag(seed == 0 ? PageBytes.NONE : PageBytes.ofFixed(Long.BYTES, seed));
-      numbers.writeTo(out);
+      out.writeByteArrayNoTag(seed == 0 ? PageBytes.EMPTY : PageBytes.ofFixed(Long.BYTES, seed));
+      partNumbers.writeTo(out);
       int first = type.trees().size();
-      int count = hasFurtherTrees() ? tops.length : first;
+      int count = hasAuxiliaryTrees() ? rootPages.length : first;
       for (int i = 0; i < count; i++) {
         if (i == first) {
           out.writeUInt64NoTag(lastNumber);
         }
-        Page top = tops[i];
-        out.writeRawByte(top.height);
-        out.writeUInt32NoTag(top.length());
-        out.writeRawBytes(top.data(), 0, top.length());
+        Page rootPage = rootPages[i];
+        out.writeRawByte(rootPage.height);
+        out.writeUInt32NoTag(rootPage.length());
+        out.writeRawBytes(rootPage.data(), 0, rootPage.length());
       }
-    } catch (IOException noRoom) {
-      throw new UncheckedIOException(noRoom);
+    } catch (IOException overflow) {
+      throw new UncheckedIOException(overflow);
     }
     return UnsafeByteOperations.unsafeWrap(value, 0, out.getTotalBytesWritten());
   }

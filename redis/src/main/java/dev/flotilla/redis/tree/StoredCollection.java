@@ -72,7 +72,7 @@ public abstract sealed class StoredCollection<T>
    * Checks the sizes of a stream entry's fields and values, and returns them packed into one
    * payload.
    */
-  public static ByteString storableEntry(CommandContext context, List<ByteString> fields) {
+  public static ByteString packEntry(CommandContext context, List<ByteString> fields) {
     fields.forEach(text -> requireStorable(context, text));
     return requireWithin(context.maxValueBytes() + ENTRY_EXTRA_BYTES, PackedStrings.pack(fields));
   }
@@ -104,7 +104,7 @@ public abstract sealed class StoredCollection<T>
    * Returns the hash function that orders the collection's members or fields, or null if the
    * collection has no hash seed yet.
    */
-  public static @Nullable ToLongFunction<ByteString> placesIn(Item item) {
+  public static @Nullable ToLongFunction<ByteString> hashFunctionOf(Item item) {
     long seed = RootRecord.decode(item.type(), item.value()).seed;
     if (seed == 0) {
       return null;
@@ -117,7 +117,7 @@ public abstract sealed class StoredCollection<T>
    * Returns whether two collections of the same type have the same hash order, so that a scan
    * cursor of one is valid for the other.
    */
-  public static boolean haveOneOrder(Item one, Item other) {
+  public static boolean haveSameOrder(Item one, Item other) {
     return RootRecord.decode(one.type(), one.value()).seed
         == RootRecord.decode(other.type(), other.value()).seed;
   }
@@ -136,7 +136,7 @@ public abstract sealed class StoredCollection<T>
   }
 
   public boolean isEmpty() {
-    return tree.top().count() == 0;
+    return tree.root().count() == 0;
   }
 
   /** Returns the total size of all elements, including their length prefixes. */
@@ -166,8 +166,8 @@ public abstract sealed class StoredCollection<T>
    * Returns a prefix of {@link #range} that is limited to about 1 MiB, but has at least one element
    * unless the range is empty.
    */
-  public List<T> piece(long from, long to) {
-    return reader.piece(from, to);
+  public List<T> boundedRange(long from, long to) {
+    return reader.boundedRange(from, to);
   }
 
   public final List<T> all() {
@@ -185,8 +185,8 @@ public abstract sealed class StoredCollection<T>
    * @param count the maximum number of distinct elements; if negative, exactly {@code -count}
    *     elements are drawn with replacement
    */
-  public final List<T> pick(RandomGenerator random, long count) {
-    return count >= size() ? all() : at(Picks.ranks(random, size(), count, store.limits));
+  public final List<T> sample(RandomGenerator random, long count) {
+    return count >= size() ? all() : at(RandomSampling.ranks(random, size(), count, store.limits));
   }
 
   /**
@@ -198,7 +198,7 @@ public abstract sealed class StoredCollection<T>
   }
 
   /** Removes a range from a collection whose elements are all in one tree. */
-  final void cut(long from, long to) {
+  final void removeRanks(long from, long to) {
     long end = Math.min(to, size());
     if (!rebuildWithout(from, end)) {
       tree.removeRange(from, end);
@@ -219,13 +219,13 @@ public abstract sealed class StoredCollection<T>
    */
   final boolean rebuildWithout(long from, long to) {
     long size = size();
-    boolean keepsNothing = to - from >= size && !store.root.hasFurtherTrees();
-    if (from >= to || !(keepsNothing || isMostlyWithin(from, to))) {
+    boolean keepsNothing = to - from >= size && !store.root.hasAuxiliaryTrees();
+    if (from >= to || !(keepsNothing || isRebuildCheaper(from, to))) {
       return false;
     }
-    List<T> kept = new ArrayList<>(reader.piece(0, from));
-    kept.addAll(reader.piece(to, size));
-    List<Runnable> further = furtherElements();
+    List<T> kept = new ArrayList<>(reader.boundedRange(0, from));
+    kept.addAll(reader.boundedRange(to, size));
+    List<Runnable> reinserts = auxiliaryReinserts();
     if (incomplete()) {
       return true;
     }
@@ -234,29 +234,31 @@ public abstract sealed class StoredCollection<T>
     }
     store.clear();
     kept.forEach(this::restore);
-    further.forEach(Runnable::run);
+    reinserts.forEach(Runnable::run);
     return true;
   }
 
   /** Returns one action per entry of the auxiliary trees, which reinserts that entry. */
-  private List<Runnable> furtherElements() {
+  private List<Runnable> auxiliaryReinserts() {
     List<Runnable> steps = new ArrayList<>();
-    for (int slot = type().trees().size(); slot < store.root.tops.length; slot++) {
-      Tree further = new Tree(store, slot);
+    for (int treeIndex = type().trees().size();
+        treeIndex < store.root.rootPages.length;
+        treeIndex++) {
+      Tree auxiliary = new Tree(store, treeIndex);
       TreeWalk.EntryVisitor keep =
           (_, leaf, index) -> {
             byte[] key = leaf.keyBytes(index);
             ByteString value = leaf.value(index);
-            return steps.add(() -> further.append(key, value));
+            return steps.add(() -> auxiliary.append(key, value));
           };
-      new TreeWalk(further, 0, further.size(), keep).all(PagePrefetch.NONE);
+      new TreeWalk(auxiliary, 0, auxiliary.size(), keep).visitAll(PagePrefetch.NONE);
     }
     return steps;
   }
 
-  private boolean isMostlyWithin(long from, long to) {
+  private boolean isRebuildCheaper(long from, long to) {
     double threshold = (double) REBUILD_PAGES * store.sizes.pageBytes();
     double removed = (double) bytes() * (to - from) / size();
-    return removed > threshold && bytes() - removed + store.root.furtherBytes() < threshold;
+    return removed > threshold && bytes() - removed + store.root.auxiliaryBytes() < threshold;
   }
 }

@@ -15,7 +15,7 @@ import java.util.Arrays;
  */
 final class StreamBlocks implements TreeWalk.EntryVisitor {
   private static final int MAX_BYTES = 4096;
-  private static final long MAX_WALKED_BYTES = 256 << 10;
+  private static final long MAX_SCANNED_BYTES = 256 << 10;
 
   /** The stored size above which an entry certainly fills a whole block, and need not be read. */
   private static final int LARGE_ENTRY_BYTES = 4 * MAX_BYTES;
@@ -27,7 +27,7 @@ final class StreamBlocks implements TreeWalk.EntryVisitor {
   private static final int FRAME_BYTES = 13;
 
   /** An allowance for the larger ID deltas of a block's later entries. */
-  private static final int LATER_ID_BYTES = 4;
+  private static final int ID_GROWTH_BYTES = 4;
 
   private static final int MAX_INTEGER_DIGITS = 19;
 
@@ -35,27 +35,28 @@ final class StreamBlocks implements TreeWalk.EntryVisitor {
    * The number of entries that exact trimming has left in the first block, assuming that blocks
    * have the maximum number of entries.
    */
-  private final int leftOfFirst;
+  private final int firstBlockRemainder;
 
-  private long walkedBytes;
+  private long scannedBytes;
 
   /**
    * The number of entries in the block before {@link #start} if the scan stopped there at its byte
    * limit, and otherwise 0.
    */
-  private int endedAfter;
+  private int lastBlockEntries;
 
   // The state of the current block.
   private long start;
   private int entries;
   private long bytes;
-  private long bytesWithoutEntries;
+  private long headerBytes;
   private long firstMillis;
   private long firstSequence;
-  private byte[] firstPayload = PageBytes.NONE;
+  private byte[] firstPayload = PageBytes.EMPTY;
 
   private StreamBlocks(long removedBefore) {
-    leftOfFirst = TreeStream.BLOCK_ENTRIES - Math.floorMod(removedBefore, TreeStream.BLOCK_ENTRIES);
+    firstBlockRemainder =
+        TreeStream.BLOCK_ENTRIES - Math.floorMod(removedBefore, TreeStream.BLOCK_ENTRIES);
   }
 
   /**
@@ -67,32 +68,32 @@ final class StreamBlocks implements TreeWalk.EntryVisitor {
     StreamBlocks blocks = new StreamBlocks(removedBefore);
     // Each scan after the first at least halves the remaining distance.
     do {
-      blocks.endedAfter = 0;
+      blocks.lastBlockEntries = 0;
       new TreeWalk(tree, blocks.start, rank + 1, blocks)
-          .passingOver(LARGE_ENTRY_BYTES)
+          .skipLargerThan(LARGE_ENTRY_BYTES)
           .search(false);
-      if (blocks.endedAfter > 0) {
-        blocks.start = rank - (rank - blocks.start) % blocks.endedAfter;
+      if (blocks.lastBlockEntries > 0) {
+        blocks.start = rank - (rank - blocks.start) % blocks.lastBlockEntries;
       }
-    } while (blocks.endedAfter > 0 && blocks.start < rank && !tree.store.incomplete());
+    } while (blocks.lastBlockEntries > 0 && blocks.start < rank && !tree.store.incomplete());
     return blocks.start;
   }
 
   @Override
-  public boolean passOver() {
+  public boolean visitSkipped() {
     if (entries > 0 && !endBlock()) {
       return false;
     }
     entries = 1;
     bytes = MAX_BYTES;
-    walkedBytes += MAX_BYTES;
+    scannedBytes += MAX_BYTES;
     return true;
   }
 
   @Override
   public boolean visit(long rank, Page leaf, int index) {
     byte[] data = leaf.data();
-    int from = PageBytes.contentOf(data, leaf.keyEnd(index));
+    int from = PageBytes.contentStart(data, leaf.keyEnd(index));
     int to = from + leaf.valueLength(index);
     if (entries > 0 && isFull(data, from, to) && !endBlock()) {
       return false;
@@ -106,28 +107,28 @@ final class StreamBlocks implements TreeWalk.EntryVisitor {
     }
     add(data, from, to);
     bytes += integerBytes(millis - firstMillis) + integerBytes(sequence - firstSequence);
-    walkedBytes += leaf.entryBytes(index);
+    scannedBytes += leaf.entryBytes(index);
     entries++;
     return true;
   }
 
   private boolean isFull(byte[] data, int from, int to) {
     return entries == TreeStream.BLOCK_ENTRIES
-        || (start == 0 && entries == leftOfFirst && hasRoomForTheMostEntries())
+        || (start == 0 && entries == firstBlockRemainder && fitsMaxEntries())
         || (bytes + to - from >= MAX_BYTES && bytes + textBytes(data, from, to) >= MAX_BYTES);
   }
 
-  private boolean hasRoomForTheMostEntries() {
-    long each = (bytes - bytesWithoutEntries) / entries + LATER_ID_BYTES;
-    return bytesWithoutEntries + each * TreeStream.BLOCK_ENTRIES < MAX_BYTES;
+  private boolean fitsMaxEntries() {
+    long bytesPerEntry = (bytes - headerBytes) / entries + ID_GROWTH_BYTES;
+    return headerBytes + bytesPerEntry * TreeStream.BLOCK_ENTRIES < MAX_BYTES;
   }
 
   /** Ends the current block, and returns whether the scan should continue. */
   private boolean endBlock() {
     start += entries;
-    endedAfter = walkedBytes > MAX_WALKED_BYTES ? entries : 0;
+    lastBlockEntries = scannedBytes > MAX_SCANNED_BYTES ? entries : 0;
     entries = 0;
-    return endedAfter == 0;
+    return lastBlockEntries == 0;
   }
 
   /** Adds an entry's encoded size, excluding its ID, to the current block. */
@@ -136,23 +137,23 @@ final class StreamBlocks implements TreeWalk.EntryVisitor {
     int fields = 0;
     long values = 0;
     // The matching offset in the block's first entry, or -1 once a field name has differed.
-    int inFirst = 0;
+    int firstOffset = 0;
     for (int at = from; at < to; fields++) {
       int nameEnd = endOf(data, at, to);
       int valueEnd = endOf(data, nameEnd, to);
       names += stringBytes(data, at, nameEnd);
       values += stringBytes(data, nameEnd, valueEnd);
-      inFirst = afterSameName(inFirst, data, at, nameEnd);
+      firstOffset = matchFieldName(firstOffset, data, at, nameEnd);
       at = valueEnd;
     }
     if (entries == 0) {
-      bytesWithoutEntries = FRAME_BYTES + integerBytes(fields) + names;
-      bytes = bytesWithoutEntries;
+      headerBytes = FRAME_BYTES + integerBytes(fields) + names;
+      bytes = headerBytes;
     }
     // An entry starts with flags, and ends with the count of its listpack elements.
     bytes += integerBytes(0) + values;
     bytes +=
-        inFirst == firstPayload.length
+        firstOffset == firstPayload.length
             ? integerBytes(fields + 3L)
             : integerBytes(fields) + names + integerBytes(2L * fields + 4);
   }
@@ -161,7 +162,7 @@ final class StreamBlocks implements TreeWalk.EntryVisitor {
    * Compares a field name with the one at {@code offset} in the block's first entry. Returns the
    * offset of that entry's next field, or -1 if the names differ.
    */
-  private int afterSameName(int offset, byte[] data, int from, int to) {
+  private int matchFieldName(int offset, byte[] data, int from, int to) {
     int end = offset + to - from;
     boolean same =
         offset >= 0
@@ -174,14 +175,14 @@ final class StreamBlocks implements TreeWalk.EntryVisitor {
     long sum = 0;
     for (int at = from; at < to; ) {
       int end = endOf(data, at, to);
-      sum += end - PageBytes.contentOf(data, at);
+      sum += end - PageBytes.contentStart(data, at);
       at = end;
     }
     return sum;
   }
 
   private static int endOf(byte[] data, int offset, int limit) {
-    int end = PageBytes.endOf(data, offset, limit);
+    int end = PageBytes.fieldEnd(data, offset, limit);
     if (end < 0) {
       throw CommandError.unreadable();
     }
@@ -190,7 +191,7 @@ final class StreamBlocks implements TreeWalk.EntryVisitor {
 
   /** Returns the listpack size of the length-prefixed string at {@code offset}. */
   private static int stringBytes(byte[] data, int offset, int end) {
-    int from = PageBytes.contentOf(data, offset);
+    int from = PageBytes.contentStart(data, offset);
     int length = end - from;
     int first = length > 1 && data[from] == '-' ? from + 1 : from;
     boolean isInteger =

@@ -21,10 +21,10 @@ public final class StreamGroups {
   public static final long UNKNOWN = -1;
 
   /** The maximum number of a group's tree entries that {@link #destroy} removes immediately. */
-  private static final long REMOVED_AT_ONCE = 20_000;
+  private static final long MAX_REMOVED_ON_DESTROY = 20_000;
 
   /** The maximum number of a destroyed group's tree entries that each later write removes. */
-  private static final long REMOVED_LATER = 2_000;
+  private static final long MAX_REMOVED_PER_WRITE = 2_000;
 
   /**
    * The size above which consumer names move out of the root record. The limit is low, because
@@ -42,28 +42,28 @@ public final class StreamGroups {
    *     {@link #UNKNOWN}
    */
   public record Group(ByteString name, long number, Id lastId, long entriesRead) {
-    public Group at(Id id, long read) {
+    public Group withPosition(Id id, long read) {
       return new Group(name, number, id, read);
     }
   }
 
   final PageStore store;
   final KeyedTree<Consumer> consumers;
-  final KeyedTree<ByteString> names;
+  final KeyedTree<ByteString> consumerNames;
   final KeyedTree<Pending> pending;
-  final KeyedTree<Id> owned;
+  final KeyedTree<Id> pendingByConsumer;
 
   private final KeyedTree<Group> groups;
   private final KeyedTree<Long> destroyed;
 
   StreamGroups(PageStore store) {
     this.store = store;
-    store.root.addFurtherTrees();
-    groups = new KeyedTree<>(new Tree(store, 1), StreamGroups::group);
-    consumers = new KeyedTree<>(new Tree(store, 2), GroupConsumers::consumer);
-    names = new KeyedTree<>(new Tree(store, 3, NAMES_IN_ROOT_BYTES), Page::value);
-    pending = new KeyedTree<>(new Tree(store, 4), PendingEntries::pending);
-    owned =
+    store.root.addAuxiliaryTrees();
+    groups = new KeyedTree<>(new Tree(store, 1), StreamGroups::decodeGroup);
+    consumers = new KeyedTree<>(new Tree(store, 2), GroupConsumers::decodeConsumer);
+    consumerNames = new KeyedTree<>(new Tree(store, 3, NAMES_IN_ROOT_BYTES), Page::value);
+    pending = new KeyedTree<>(new Tree(store, 4), PendingEntries::decodePending);
+    pendingByConsumer =
         new KeyedTree<>(
             new Tree(store, 5),
             (leaf, index) -> TreeStream.id(leaf, index, 2 * KeyedTree.NUMBER_BYTES));
@@ -102,7 +102,7 @@ public final class StreamGroups {
    * @throws LimitExceeded if the name is too long
    */
   public Group create(ByteString name, Id lastId, long entriesRead) {
-    Group group = new Group(name, numberFor(name), lastId, entriesRead);
+    Group group = new Group(name, allocateNumber(name), lastId, entriesRead);
     update(group);
     return group;
   }
@@ -115,28 +115,31 @@ public final class StreamGroups {
 
   /**
    * Destroys a group, which disappears immediately. A single write cannot remove millions of
-   * pending entries, so later writes {@linkplain #tidy remove} the rest.
+   * pending entries, so later writes {@linkplain #purgeDestroyed remove} the rest.
    */
   public void destroy(Group group) {
     groups.remove(group.name.toByteArray());
-    if (!removeContent(group.number, REMOVED_AT_ONCE)) {
-      destroyed.put(KeyedTree.key(group.number), PageBytes.NONE);
+    if (!removeContent(group.number, MAX_REMOVED_ON_DESTROY)) {
+      destroyed.put(KeyedTree.key(group.number), PageBytes.EMPTY);
     }
   }
 
   /** Removes some of the leftover tree entries of destroyed groups. */
-  void tidy() {
+  void purgeDestroyed() {
     for (long number : destroyed.range(0, destroyed.size(), 1)) {
-      if (removeContent(number, REMOVED_LATER)) {
+      if (removeContent(number, MAX_REMOVED_PER_WRITE)) {
         destroyed.remove(KeyedTree.key(number));
       }
     }
   }
 
-  /** Removes up to {@code most} of a group's tree entries, and returns true if none can remain. */
-  private boolean removeContent(long number, long most) {
-    long left = most;
-    for (KeyedTree<?> tree : List.of(pending, owned, consumers, names)) {
+  /**
+   * Removes up to {@code maxEntries} of a group's tree entries, and returns true if none can
+   * remain.
+   */
+  private boolean removeContent(long number, long maxEntries) {
+    long left = maxEntries;
+    for (KeyedTree<?> tree : List.of(pending, pendingByConsumer, consumers, consumerNames)) {
       left -= left > 0 ? tree.removeFirst(number, left) : 0;
     }
     return left > 0;
@@ -150,15 +153,15 @@ public final class StreamGroups {
     return new PendingEntries(this, group.number);
   }
 
-  long numberFor(ByteString name) {
+  long allocateNumber(ByteString name) {
     if (name.size() > MAX_NAME_BYTES) {
       throw new LimitExceeded(
           "ERR the name of a group or a consumer may have at most " + MAX_NAME_BYTES + " bytes");
     }
-    return store.root.takeNumber();
+    return store.root.allocateNumber();
   }
 
-  private static Group group(Page leaf, int index) {
+  private static Group decodeGroup(Page leaf, int index) {
     ByteBuffer value = leaf.value(index).asReadOnlyByteBuffer();
     return new Group(
         leaf.key(index), number(value), new Id(value.getLong(), value.getLong()), value.getLong());

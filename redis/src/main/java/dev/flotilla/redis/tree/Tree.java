@@ -3,8 +3,8 @@ package dev.flotilla.redis.tree;
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.tree.PageSplit.Growth;
 import dev.flotilla.redis.tree.PageSplit.Piece;
-import dev.flotilla.redis.view.TreeForm;
-import dev.flotilla.redis.view.TreeForm.Order;
+import dev.flotilla.redis.view.TreeSchema;
+import dev.flotilla.redis.view.TreeSchema.Order;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -18,48 +18,48 @@ final class Tree {
   private static final long ENTRY_OVERHEAD_BYTES = 16;
 
   final PageStore store;
-  final TreeForm form;
+  final TreeSchema schema;
 
-  private final int slot;
-  private final int loneRootBytes;
+  private final int treeIndex;
+  private final int maxRootLeafBytes;
 
   /**
    * Opens one of a collection's trees.
    *
-   * @param slot the tree's index within the collection
-   * @param loneRootBytes the size up to which the whole tree is a single leaf in the key's value
+   * @param treeIndex the tree's index within the collection
+   * @param maxRootLeafBytes the size up to which the whole tree is a single leaf in the key's value
    */
-  Tree(PageStore store, int slot, int loneRootBytes) {
+  Tree(PageStore store, int treeIndex, int maxRootLeafBytes) {
     this.store = store;
-    this.slot = slot;
-    this.form = store.type.tree(slot);
-    this.loneRootBytes = loneRootBytes;
+    this.treeIndex = treeIndex;
+    this.schema = store.type.tree(treeIndex);
+    this.maxRootLeafBytes = maxRootLeafBytes;
   }
 
-  Tree(PageStore store, int slot) {
-    this(store, slot, store.sizes.pageBytes());
+  Tree(PageStore store, int treeIndex) {
+    this(store, treeIndex, store.sizes.pageBytes());
   }
 
-  Page top() {
-    return store.root.tops[slot];
+  Page root() {
+    return store.root.rootPages[treeIndex];
   }
 
   /** Returns a child page that may be modified, or null if it is not loaded yet. */
   @Nullable Page child(Page parent, int index) {
-    return store.child(form, parent, index);
+    return store.child(schema, parent, index);
   }
 
   /** Returns a child page for reading only, or null if it is not loaded yet. */
   @Nullable Page peek(Page parent, int index) {
-    return store.peek(form, parent, index, PageBytes.NONE);
+    return store.peek(schema, parent, index, PageBytes.EMPTY);
   }
 
   long size() {
-    return top().elements();
+    return root().elements();
   }
 
   long bytes() {
-    return top().leafBytes();
+    return root().leafBytes();
   }
 
   /**
@@ -67,8 +67,8 @@ final class Tree {
    *
    * @param rank a 0-based position; the size or more denotes the position after the last element
    */
-  TreePath at(long rank, PagePrefetch ahead) {
-    Page page = top();
+  TreePath at(long rank, PagePrefetch prefetch) {
+    Page page = root();
     TreePath path = new TreePath(page);
     long rest = rank;
     while (!page.isLeaf()) {
@@ -79,7 +79,7 @@ final class Tree {
       path.add(page, index);
       Page child = child(page, index);
       if (child == null) {
-        ahead.around(store, page, index);
+        prefetch.prefetchSiblings(store, page, index);
         return path;
       }
       page = child;
@@ -91,12 +91,12 @@ final class Tree {
 
   /** Returns the path to a key or to its insertion point, in a tree ordered by hash or by key. */
   TreePath find(byte[] key) {
-    boolean hashed = form.order() == Order.HASH;
+    boolean hashed = schema.order() == Order.HASH;
     TreePath path =
-        hashed && !top().isLeaf() ? leafOfHash(store.hash(key, 0, key.length)) : descend(key);
+        hashed && !root().isLeaf() ? leafOfHash(store.hash(key, 0, key.length)) : descend(key);
     if (path.reachesLeaf()) {
       Page leaf = path.leaf();
-      int index = hashed ? leaf.indexOf(key) : firstNotBelow(leaf, key);
+      int index = hashed ? leaf.indexOf(key) : lowerBound(leaf, key);
       path.found = hashed ? index >= 0 : index < leaf.count() && leaf.compareKey(index, key) == 0;
       path.add(leaf, index < 0 ? leaf.count() : index);
     }
@@ -120,7 +120,7 @@ final class Tree {
     if (path.reachesLeaf()) {
       store.limits.requirePages(ENTRY_OVERHEAD_BYTES + key.length + value.size());
       path.leaf().insert(path.index(), key, value);
-      repair(path, growth(path));
+      propagateChange(path, growth(path));
     }
   }
 
@@ -132,7 +132,7 @@ final class Tree {
   boolean remove(TreePath path) {
     if (path.found) {
       path.leaf().remove(path.index(), path.index() + 1);
-      repair(path, Growth.MIDDLE);
+      propagateChange(path, Growth.MIDDLE);
     }
     return path.found;
   }
@@ -143,8 +143,8 @@ final class Tree {
    */
   void removeRange(long from, long to) {
     if (from < to) {
-      removeRange(top(), from, to);
-      repairTop(Growth.MIDDLE);
+      removeRange(root(), from, to);
+      adjustRoot(Growth.MIDDLE);
     }
   }
 
@@ -162,7 +162,7 @@ final class Tree {
       } else if (start < to) {
         Page child = child(page, index);
         if (child == null) {
-          PagePrefetch.POP.around(store, page, index);
+          PagePrefetch.POP.prefetchSiblings(store, page, index);
         } else {
           removeRange(child, Math.max(from, start) - start, Math.min(to, end) - start);
           store.markChanged(child);
@@ -182,14 +182,14 @@ final class Tree {
   }
 
   private TreePath descend(byte[] key) {
-    Page page = top();
+    Page page = root();
     TreePath path = new TreePath(page);
     while (!page.isLeaf()) {
       int low = 0;
       int high = page.count() - 1;
       while (low < high) {
         int middle = (low + high + 1) >>> 1;
-        if (reaches(key, page, middle)) {
+        if (belongsAtOrAfter(key, page, middle)) {
           low = middle;
         } else {
           high = middle - 1;
@@ -207,7 +207,7 @@ final class Tree {
   }
 
   /** Returns whether the key belongs in this child or a later one. */
-  private boolean reaches(byte[] key, Page parent, int index) {
+  private boolean belongsAtOrAfter(byte[] key, Page parent, int index) {
     if (parent.compareKey(index, key) > 0) {
       return false;
     }
@@ -224,7 +224,7 @@ final class Tree {
     return page == null || page.isLeaf() ? page : firstLeaf(page, 0);
   }
 
-  private static int firstNotBelow(Page leaf, byte[] key) {
+  private static int lowerBound(Page leaf, byte[] key) {
     int low = 0;
     int high = leaf.count();
     while (low < high) {
@@ -252,7 +252,7 @@ final class Tree {
    * Propagates a change of the path's leaf up to the root, splitting oversized pages and removing
    * empty ones.
    */
-  private void repair(TreePath path, Growth growth) {
+  private void propagateChange(TreePath path, Growth growth) {
     for (int height = 1; height < path.pages.length; height++) {
       Page page = path.pages[height - 1];
       Page parent = path.pages[height];
@@ -260,14 +260,14 @@ final class Tree {
       if (page.count() == 0) {
         store.remove(page.number);
         parent.remove(index, index + 1);
-      } else if (PageSplit.isDue(page, store.sizes)) {
+      } else if (PageSplit.needsSplit(page, store.sizes)) {
         split(parent, index, page, growth, height == 1 ? path.index() : -1);
       } else {
         store.markChanged(page);
         parent.setChild(index, page);
       }
     }
-    repairTop(growth);
+    adjustRoot(growth);
   }
 
   /**
@@ -277,16 +277,16 @@ final class Tree {
    *     none
    */
   private void split(Page parent, int index, Page page, Growth growth, int added) {
-    List<Piece> pieces = PageSplit.of(store, form.order(), page, growth);
+    List<Piece> pieces = PageSplit.of(store, schema.order(), page, growth);
     // The piece with most of the already stored bytes keeps the page's record, so that those bytes
     // are not sent again.
-    Piece staying = pieces.getFirst();
+    Piece retained = pieces.getFirst();
     for (Piece piece : pieces) {
-      staying = piece.bytesWithout(added) > staying.bytesWithout(added) ? piece : staying;
+      retained = piece.bytesWithout(added) > retained.bytesWithout(added) ? piece : retained;
     }
     for (int i = 0; i < pieces.size(); i++) {
       Page piece = pieces.get(i).page;
-      if (piece.equals(staying.page)) {
+      if (piece.equals(retained.page)) {
         page.takeEntries(piece);
         store.markChanged(page);
         piece = page;
@@ -301,28 +301,30 @@ final class Tree {
     }
   }
 
-  private void repairTop(Growth growth) {
+  private void adjustRoot(Growth growth) {
     store.markRootChanged();
-    Page top = top();
-    while (top.isLeaf() ? top.length() > loneRootBytes : PageSplit.isDue(top, store.sizes)) {
-      Page above = new Page(top.height + 1);
-      store.add(top);
-      above.insertChild(0, PageBytes.NONE, top);
-      split(above, 0, top, growth, -1);
-      top = above;
+    Page root = root();
+    while (root.isLeaf()
+        ? root.length() > maxRootLeafBytes
+        : PageSplit.needsSplit(root, store.sizes)) {
+      Page newRoot = new Page(root.height + 1);
+      store.add(root);
+      newRoot.insertChild(0, PageBytes.EMPTY, root);
+      split(newRoot, 0, root, growth, -1);
+      root = newRoot;
     }
     // Collapse a root with a single child, unless that child is a large leaf: every change sends
     // the whole root.
-    while (top.count() == 1
-        && (top.height > 1 || (top.height == 1 && top.childBytes(0) <= loneRootBytes))) {
-      Page child = peek(top, 0);
+    while (root.count() == 1
+        && (root.height > 1 || (root.height == 1 && root.childBytes(0) <= maxRootLeafBytes))) {
+      Page child = peek(root, 0);
       if (child == null) {
         break;
       }
       store.remove(child.number);
-      top = new Page(child.height);
-      top.takeEntries(child);
+      root = new Page(child.height);
+      root.takeEntries(child);
     }
-    store.root.tops[slot] = top.count() == 0 ? new Page(0) : top;
+    store.root.rootPages[treeIndex] = root.count() == 0 ? new Page(0) : root;
   }
 }

@@ -31,16 +31,17 @@ public final class TreeCopy {
     if (item.type() != KeyType.STRING) {
       PageStore store = PageStore.open(source, from, item.type(), PageSizes.STANDARD);
       long bytes = 0;
-      for (Page top : store.root.tops) {
-        bytes += top.leafBytes();
+      for (Page rootPage : store.root.rootPages) {
+        bytes += rootPage.leafBytes();
       }
-      boolean hasPages = Arrays.stream(store.root.tops).anyMatch(top -> !top.isLeaf());
-      if (hasPages && source.copyUnread(from, item, target, to)) {
+      boolean hasPages =
+          Arrays.stream(store.root.rootPages).anyMatch(rootPage -> !rootPage.isLeaf());
+      if (hasPages && source.copyLazily(from, item, target, to)) {
         return true;
       }
       store.limits.requireWritable(bytes);
-      for (int slot = 0; slot < store.root.tops.length; slot++) {
-        collect(new Tree(store, slot), store.root.tops[slot], pages);
+      for (int treeIndex = 0; treeIndex < store.root.rootPages.length; treeIndex++) {
+        collect(new Tree(store, treeIndex), store.root.rootPages[treeIndex], pages);
       }
       if (store.incomplete()) {
         return false;
@@ -63,12 +64,12 @@ public final class TreeCopy {
   public static boolean readAll(KeyView view, ByteString key, KeyType type) {
     PageStore store = PageStore.open(view, key, type, PageSizes.STANDARD);
     long bytes = 0;
-    for (Page top : store.root.tops) {
-      bytes += top.leafBytes();
+    for (Page rootPage : store.root.rootPages) {
+      bytes += rootPage.leafBytes();
     }
     store.limits.requireElements(store.root.elements(), bytes);
-    for (int slot = 0; slot < store.root.tops.length; slot++) {
-      collect(new Tree(store, slot), store.root.tops[slot], new ArrayList<>());
+    for (int treeIndex = 0; treeIndex < store.root.rootPages.length; treeIndex++) {
+      collect(new Tree(store, treeIndex), store.root.rootPages[treeIndex], new ArrayList<>());
     }
     return !store.incomplete();
   }

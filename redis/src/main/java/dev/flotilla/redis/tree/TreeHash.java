@@ -114,26 +114,27 @@ public final class TreeHash extends StoredCollection<HashField> {
     if (expiring == null) {
       return super.range(from, to);
     }
-    long first = expiring.size();
+    long expiringCount = expiring.size();
     List<HashField> fields =
         new ArrayList<>(
             from == 0 && to >= size()
                 ? expiring.all()
-                : expiring.range(Math.min(from, first), Math.min(to, first)));
-    fields.addAll(super.range(Math.max(0, from - first), to - first));
+                : expiring.range(Math.min(from, expiringCount), Math.min(to, expiringCount)));
+    fields.addAll(super.range(Math.max(0, from - expiringCount), to - expiringCount));
     store.limits.requireElements(fields.size(), fields.stream().mapToLong(TreeHash::bytesOf).sum());
     return fields;
   }
 
   @Override
-  public List<HashField> piece(long from, long to) {
-    long first = expiring == null ? 0 : expiring.size();
-    if (expiring == null || from >= first) {
-      return super.piece(from - first, to - first);
+  public List<HashField> boundedRange(long from, long to) {
+    long expiringCount = expiring == null ? 0 : expiring.size();
+    if (expiring == null || from >= expiringCount) {
+      return super.boundedRange(from - expiringCount, to - expiringCount);
     }
-    List<HashField> fields = new ArrayList<>(expiring.piece(from, Math.min(to, first)));
-    if (to > first && fields.size() == first - from) {
-      fields.addAll(super.piece(0, to - first));
+    List<HashField> fields =
+        new ArrayList<>(expiring.boundedRange(from, Math.min(to, expiringCount)));
+    if (to > expiringCount && fields.size() == expiringCount - from) {
+      fields.addAll(super.boundedRange(0, to - expiringCount));
     }
     return fields;
   }
@@ -143,12 +144,12 @@ public final class TreeHash extends StoredCollection<HashField> {
     if (expiring == null) {
       return super.at(ranks);
     }
-    long first = expiring.size();
+    long expiringCount = expiring.size();
     List<HashField> fields = new ArrayList<>(ranks.length);
     long bytes = 0;
     for (long rank : ranks) {
       for (HashField field :
-          rank < first ? expiring.at(rank) : super.at(new long[] {rank - first})) {
+          rank < expiringCount ? expiring.at(rank) : super.at(new long[] {rank - expiringCount})) {
         bytes += bytesOf(field);
         store.limits.requireElements(ranks.length, bytes);
         fields.add(field);
@@ -174,15 +175,15 @@ public final class TreeHash extends StoredCollection<HashField> {
     if (expiring == null) {
       return persistent;
     }
-    Slice<HashField> others = expiring.scan(cursor, count);
+    Slice<HashField> withDeadline = expiring.scan(cursor, count);
     long end =
-        LongStream.of(persistent.cursor(), others.cursor())
+        LongStream.of(persistent.cursor(), withDeadline.cursor())
             .filter(next -> next != 0)
             .min()
             .orElse(0);
     return new Slice<>(
         end,
-        Stream.concat(others.items().stream(), persistent.items().stream())
+        Stream.concat(withDeadline.items().stream(), persistent.items().stream())
             .filter(field ->
                 end == 0 || store.hash(field.name().toByteArray(), 0, field.name().size()) < end)
             .toList());
@@ -196,7 +197,7 @@ public final class TreeHash extends StoredCollection<HashField> {
    *     result is true, and the command is rerun
    */
   boolean rebuild() {
-    List<HashField> live = piece(0, size());
+    List<HashField> live = boundedRange(0, size());
     if (incomplete() || live.size() < size()) {
       return incomplete();
     }

@@ -27,12 +27,12 @@ public final class TreeList extends StoredCollection<ByteString> {
   }
 
   public void set(long index, ByteString element) {
-    tree.put(tree.at(index, PagePrefetch.NONE), PageBytes.NONE, element);
+    tree.put(tree.at(index, PagePrefetch.NONE), PageBytes.EMPTY, element);
   }
 
   /** Inserts an element before the given index. An index equal to the size appends. */
   public void insert(long index, ByteString element) {
-    tree.insert(tree.at(index, PagePrefetch.NONE), PageBytes.NONE, element);
+    tree.insert(tree.at(index, PagePrefetch.NONE), PageBytes.EMPTY, element);
   }
 
   public void addFirst(ByteString element) {
@@ -40,7 +40,7 @@ public final class TreeList extends StoredCollection<ByteString> {
   }
 
   public void addLast(ByteString element) {
-    tree.append(PageBytes.NONE, element);
+    tree.append(PageBytes.EMPTY, element);
   }
 
   public @Nullable ByteString remove(long index) {
@@ -61,13 +61,13 @@ public final class TreeList extends StoredCollection<ByteString> {
   /** Removes a range and returns it. */
   public List<ByteString> poll(long from, long to) {
     List<ByteString> elements = reader.range(from, to, PagePrefetch.POP);
-    cut(from, to);
+    removeRanks(from, to);
     return elements;
   }
 
   /** Removes a range, without reading the leaves that are entirely inside it. */
   public void removeRange(long from, long to) {
-    cut(from, to);
+    removeRanks(from, to);
   }
 
   /**

@@ -42,7 +42,7 @@ public final class TreeMembers extends StoredCollection<ByteString> {
 
   /** Removes all members in constant time. */
   public void clear() {
-    cut(0, Long.MAX_VALUE);
+    removeRanks(0, Long.MAX_VALUE);
   }
 
   /**

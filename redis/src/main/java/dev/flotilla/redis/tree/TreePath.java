@@ -16,22 +16,22 @@ final class TreePath {
    */
   boolean found;
 
-  private int lowest;
+  private int lowestHeight;
 
-  TreePath(Page top) {
-    pages = new Page[top.height + 1];
-    indexes = new int[top.height + 1];
-    lowest = pages.length;
+  TreePath(Page root) {
+    pages = new Page[root.height + 1];
+    indexes = new int[root.height + 1];
+    lowestHeight = pages.length;
   }
 
   void add(Page page, int index) {
-    lowest = page.height;
-    pages[lowest] = page;
-    indexes[lowest] = index;
+    lowestHeight = page.height;
+    pages[lowestHeight] = page;
+    indexes[lowestHeight] = index;
   }
 
   boolean reachesLeaf() {
-    return lowest == 0;
+    return lowestHeight == 0;
   }
 
   Page leaf() {
@@ -43,7 +43,7 @@ final class TreePath {
    * the parent is not loaded, or the leaf is the root.
    */
   long leafBytes() {
-    return lowest <= 1 && pages.length > 1 ? pages[1].childBytes(indexes[1]) : 0;
+    return lowestHeight <= 1 && pages.length > 1 ? pages[1].childBytes(indexes[1]) : 0;
   }
 
   int index() {
@@ -60,7 +60,7 @@ final class TreePath {
    */
   long rank() {
     long rank = indexes[0];
-    for (int height = Math.max(1, lowest); height < pages.length; height++) {
+    for (int height = Math.max(1, lowestHeight); height < pages.length; height++) {
       rank += pages[height].elementsBefore(indexes[height]);
     }
     return rank;
@@ -71,7 +71,7 @@ final class TreePath {
    * last.
    */
   long nextHash() {
-    for (int height = Math.max(1, lowest); height < pages.length; height++) {
+    for (int height = Math.max(1, lowestHeight); height < pages.length; height++) {
       if (indexes[height] + 1 < pages[height].count()) {
         return pages[height].keyNumber(indexes[height] + 1, 0, PageStore.HASH_BYTES);
       }

@@ -20,14 +20,14 @@ final class TreeReader<T> {
     this.reader = reader;
   }
 
-  List<T> range(long from, long to, PagePrefetch ahead) {
+  List<T> range(long from, long to, PagePrefetch prefetch) {
     long end = Math.min(to, tree.size());
     if (from >= end) {
       return List.of();
     }
     long bytes =
         tree.bytes() > JobLimits.ORDINARY_ELEMENT_BYTES || tree.store.limits.isLarge()
-            ? bytesWithin(tree.top(), from, end)
+            ? bytesWithin(tree.root(), from, end)
             : 0;
     if (tree.store.incomplete()
         && (end - from > JobLimits.ORDINARY_ELEMENTS || bytes > JobLimits.ORDINARY_ELEMENT_BYTES)) {
@@ -38,15 +38,15 @@ final class TreeReader<T> {
     tree.store.limits.requireElements(end - from, bytes);
     List<T> items = new ArrayList<>((int) (end - from));
     new TreeWalk(tree, from, end, (_, leaf, index) -> items.add(reader.read(leaf, index)))
-        .all(ahead);
+        .visitAll(prefetch);
     return items;
   }
 
   /** Returns a prefix of {@link #range} that is limited to about {@link #SLICE_BYTES}. */
-  List<T> piece(long from, long to) {
+  List<T> boundedRange(long from, long to) {
     List<T> items = new ArrayList<>();
     new TreeWalk(tree, from, to, (_, leaf, index) -> items.add(reader.read(leaf, index)))
-        .upTo(SLICE_BYTES);
+        .visitUpTo(SLICE_BYTES);
     return items;
   }
 
@@ -97,7 +97,8 @@ final class TreeReader<T> {
           }
           return true;
         };
-    new TreeWalk(tree, from, from + Math.min(count, tree.size()), wholeLeaves).upTo(SLICE_BYTES);
+    new TreeWalk(tree, from, from + Math.min(count, tree.size()), wholeLeaves)
+        .visitUpTo(SLICE_BYTES);
     return new Slice<>(
         store.incomplete() ? 0 : tree.at(last[0], PagePrefetch.NONE).nextHash(), items);
   }

@@ -52,7 +52,7 @@ public final class TreeStream extends StoredCollection<TreeStream.Item> {
       List<ByteString> fields;
       try {
         fields = PackedStrings.unpack(payload);
-      } catch (IllegalArgumentException notStrings) {
+      } catch (IllegalArgumentException malformed) {
         throw CommandError.unreadable();
       }
       if (fields.isEmpty() || fields.size() % 2 != 0) {
@@ -101,9 +101,9 @@ public final class TreeStream extends StoredCollection<TreeStream.Item> {
    * Saves any changes, and in the same write removes some of the leftover data of destroyed
    * consumer groups.
    */
-  public void tidyAndSave() {
-    if (store.hasChanged() && store.root.hasFurtherTrees()) {
-      groups().tidy();
+  public void purgeAndSave() {
+    if (store.hasChanged() && store.root.hasAuxiliaryTrees()) {
+      groups().purgeDestroyed();
     }
     save();
   }
@@ -128,14 +128,14 @@ public final class TreeStream extends StoredCollection<TreeStream.Item> {
 
   /**
    * Returns up to {@code count} entries after an ID, stopping after the leaf with which {@code
-   * bytes} is reached.
+   * maxBytes} is reached.
    */
-  public List<Item> after(Id id, int count, long bytes) {
+  public List<Item> after(Id id, int count, long maxBytes) {
     long from = countBelow(id, true);
     List<Item> items = new ArrayList<>();
     if (!incomplete()) {
       new TreeWalk(tree, from, from + count, (_, leaf, index) -> items.add(item(leaf, index)))
-          .upTo(bytes, PagePrefetch.RANGE);
+          .visitUpTo(maxBytes, PagePrefetch.RANGE);
     }
     return items;
   }
@@ -164,7 +164,7 @@ public final class TreeStream extends StoredCollection<TreeStream.Item> {
 
   /** Removes a range of ranks, without reading the leaves that are entirely inside it. */
   public void removeRange(long from, long to) {
-    cut(from, to);
+    removeRanks(from, to);
   }
 
   @Override

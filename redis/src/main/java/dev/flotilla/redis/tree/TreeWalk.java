@@ -32,10 +32,10 @@ final class TreeWalk {
     boolean visit(long rank, Page leaf, int index);
 
     /**
-     * Called instead of {@link #visit} for an element that is {@linkplain #passingOver skipped}.
+     * Called instead of {@link #visit} for an element that is {@linkplain #skipLargerThan skipped}.
      * Returns false to end the traversal.
      */
-    default boolean passOver() {
+    default boolean visitSkipped() {
       return true;
     }
   }
@@ -46,7 +46,7 @@ final class TreeWalk {
   private final EntryVisitor visitor;
   private boolean backwards;
   private boolean mayEndEarly;
-  private PagePrefetch ahead = PagePrefetch.NONE;
+  private PagePrefetch prefetch = PagePrefetch.NONE;
 
   /** The byte limit. The traversal ends after the leaf with which it is reached. */
   private long maxBytes = Long.MAX_VALUE;
@@ -55,12 +55,12 @@ final class TreeWalk {
    * A reusable buffer for the leaves of a search, which would otherwise spend most of its time
    * allocating.
    */
-  private byte[] buffer = PageBytes.NONE;
+  private byte[] buffer = PageBytes.EMPTY;
 
   private long maxElementBytes = Long.MAX_VALUE;
-  private long passedBytes;
-  private boolean missed;
-  private boolean streams;
+  private long scannedBytes;
+  private boolean hitUnloadedPage;
+  private boolean streaming;
 
   /**
    * The current page of height 2 while streaming. {@link #parentIndex} is the index of its current
@@ -81,25 +81,25 @@ final class TreeWalk {
    * Skips elements larger than {@code elementBytes} without reading them. Each such element is
    * alone in its leaf.
    */
-  TreeWalk passingOver(long elementBytes) {
+  TreeWalk skipLargerThan(long elementBytes) {
     maxElementBytes = elementBytes;
     return this;
   }
 
   /** Traverses the whole range. */
-  void all(PagePrefetch neighbours) {
-    ahead = neighbours;
+  void visitAll(PagePrefetch policy) {
+    prefetch = policy;
     run();
   }
 
-  void upTo(long bytes) {
+  void visitUpTo(long bytes) {
     maxBytes = bytes;
     run();
   }
 
-  void upTo(long bytes, PagePrefetch neighbours) {
-    ahead = neighbours;
-    upTo(bytes);
+  void visitUpTo(long bytes, PagePrefetch policy) {
+    prefetch = policy;
+    visitUpTo(bytes);
   }
 
   /**
@@ -109,7 +109,7 @@ final class TreeWalk {
   void search(boolean descending) {
     backwards = descending;
     mayEndEarly = true;
-    if (!tree.top().isLeaf()) {
+    if (!tree.root().isLeaf()) {
       buffer = new byte[tree.store.sizes.pageBytes() + 1];
     }
     run();
@@ -117,24 +117,24 @@ final class TreeWalk {
 
   private void run() {
     if (from < to) {
-      streams =
+      streaming =
           tree.store.limits.isLarge()
               && maxElementBytes == Long.MAX_VALUE
               && Math.min(
                       (double) maxBytes,
                       (double) tree.bytes() * (Math.min(to, tree.size()) - from) / tree.size())
                   > MIN_STREAMED_BYTES;
-      if (streams && tree.store.incomplete()) {
+      if (streaming && tree.store.incomplete()) {
         return; // the ranks may be estimates, and the command will be rerun
       }
-      walk(tree.top(), 0);
+      walk(tree.root(), 0);
     }
   }
 
   private boolean walk(Page page, long base) {
     if (page.isLeaf()) {
-      passedBytes += page.length();
-      return missed || visit(page, base);
+      scannedBytes += page.length();
+      return hitUnloadedPage || visit(page, base);
     }
     long edge = backwards ? base + page.elements() : base;
     for (int i = 0; i < page.count(); i++) {
@@ -145,22 +145,22 @@ final class TreeWalk {
       if (start >= to || start + elements <= from) {
         continue;
       }
-      if (passedBytes >= maxBytes) {
+      if (scannedBytes >= maxBytes) {
         return false;
       }
       if (elements == 1 && page.childBytes(index) > maxElementBytes) {
-        passedBytes += tree.store.sizes.pageBytes();
-        if (!missed && !visitor.passOver()) {
+        scannedBytes += tree.store.sizes.pageBytes();
+        if (!hitUnloadedPage && !visitor.visitSkipped()) {
           return false;
         }
         continue;
       }
-      if (streams && !missed) {
+      if (streaming && !hitUnloadedPage) {
         stream(page, index);
       }
-      Page child = tree.store.peek(tree.form, page, index, buffer);
+      Page child = tree.store.peek(tree.schema, page, index, buffer);
       if (child == null) {
-        miss(page, index, start);
+        onUnloadedPage(page, index, start);
       } else if (!walk(child, start)) {
         return false;
       }
@@ -173,14 +173,14 @@ final class TreeWalk {
       grandparent = page;
       parentIndex = index;
     }
-    tree.store.stream(page, index, () -> window(page, index));
+    tree.store.streamChild(page, index, () -> readAheadWindow(page, index));
   }
 
   /**
    * Returns the numbers of a child page and the pages after it. For leaves, the list continues into
    * the following parents, to fill one read response.
    */
-  private List<Long> window(Page parent, int index) {
+  private List<Long> readAheadWindow(Page parent, int index) {
     List<Long> numbers = new ArrayList<>();
     long bytes = addChildren(parent, index, numbers);
     Page above = parent.height == 1 ? grandparent : null;
@@ -189,7 +189,7 @@ final class TreeWalk {
         above != null && i >= 0 && i < above.count() && bytes < TxnLimits.LARGE_STEP_BYTES;
         i += step) {
       int next = i;
-      tree.store.stream(above, next, () -> window(above, next));
+      tree.store.streamChild(above, next, () -> readAheadWindow(above, next));
       Page sibling = tree.peek(above, next);
       if (sibling != null) {
         bytes += addChildren(sibling, backwards ? sibling.count() - 1 : 0, numbers);
@@ -207,15 +207,15 @@ final class TreeWalk {
     return bytes;
   }
 
-  private void miss(Page parent, int index, long start) {
-    if (mayEndEarly && !missed) {
+  private void onUnloadedPage(Page parent, int index, long start) {
+    if (mayEndEarly && !hitUnloadedPage) {
       long window = (long) FIRST_WINDOW_PAGES * tree.store.sizes.pageBytes();
-      maxBytes = passedBytes + Math.max(window, WINDOW_GROWTH * passedBytes);
+      maxBytes = scannedBytes + Math.max(window, WINDOW_GROWTH * scannedBytes);
     }
-    missed = true;
-    passedBytes += parent.childBytes(index);
+    hitUnloadedPage = true;
+    scannedBytes += parent.childBytes(index);
     if (start <= from || start + parent.childElements(index) >= to) {
-      ahead.around(tree.store, parent, index);
+      prefetch.prefetchSiblings(tree.store, parent, index);
     }
   }
 

@@ -16,7 +16,7 @@ public final class TreeZSet extends StoredCollection<TreeZSet.Scored> {
    * The number of additional members whose pages are prefetched when a pop needs a page that is not
    * loaded.
    */
-  private static final int POP_AHEAD = 64;
+  private static final int POP_READ_AHEAD = 64;
 
   private static final ByteString NEGATIVE_ZERO = ByteString.copyFrom(new byte[] {1});
 
@@ -46,18 +46,18 @@ public final class TreeZSet extends StoredCollection<TreeZSet.Scored> {
   public @Nullable Double put(ByteString member, double score) {
     byte[] name = member.toByteArray();
     TreePath path = members.find(name);
-    Double before = path.read(TreeZSet::storedScore);
-    if (before != null) {
-      if (before == score) {
-        return before;
+    Double previous = path.read(TreeZSet::storedScore);
+    if (previous != null) {
+      if (previous == score) {
+        return previous;
       }
-      tree.remove(tree.find(key(before, member)));
+      tree.remove(tree.find(key(previous, member)));
     }
     long bits = Double.doubleToLongBits(score);
     members.put(path, name, ByteString.copyFrom(PageBytes.ofFixed(Long.BYTES, bits)));
     byte[] key = key(score, member);
     tree.put(tree.find(key), key, bits == Long.MIN_VALUE ? NEGATIVE_ZERO : ByteString.EMPTY);
-    return before;
+    return previous;
   }
 
   public boolean remove(ByteString member) {
@@ -98,7 +98,7 @@ public final class TreeZSet extends StoredCollection<TreeZSet.Scored> {
   public void removeRange(long from, long to) {
     long end = Math.min(to, size());
     if (!rebuildWithout(from, end)) {
-      removeKnown(from, end, reader.range(from, end, PagePrefetch.POP));
+      removeFromBothTrees(from, end, reader.range(from, end, PagePrefetch.POP));
     }
   }
 
@@ -107,7 +107,7 @@ public final class TreeZSet extends StoredCollection<TreeZSet.Scored> {
     long end = Math.min(to, size());
     List<Scored> range = reader.range(from, end, PagePrefetch.POP);
     if (!rebuildWithout(from, end)) {
-      removeKnown(from, end, range);
+      removeFromBothTrees(from, end, range);
     }
     return range;
   }
@@ -119,7 +119,7 @@ public final class TreeZSet extends StoredCollection<TreeZSet.Scored> {
    * @param count a hint for the number of members, at least 1
    */
   public Slice<Scored> scan(long cursor, long count) {
-    if (members.top().isLeaf() && cursor == 0) {
+    if (members.root().isLeaf() && cursor == 0) {
       // Redis returns a small sorted set in score order.
       return new Slice<>(0, all());
     }
@@ -132,7 +132,7 @@ public final class TreeZSet extends StoredCollection<TreeZSet.Scored> {
     put(scored.member(), scored.score());
   }
 
-  private void removeKnown(long from, long to, List<Scored> range) {
+  private void removeFromBothTrees(long from, long to, List<Scored> range) {
     boolean missed = false;
     for (Scored scored : range) {
       missed |= !members.remove(members.find(scored.member().toByteArray()));
@@ -150,9 +150,9 @@ public final class TreeZSet extends StoredCollection<TreeZSet.Scored> {
   private void readAheadOfPop(long from, long to) {
     List<Scored> next = List.of();
     if (from == 0) {
-      next = reader.piece(to, to + POP_AHEAD);
+      next = reader.boundedRange(to, to + POP_READ_AHEAD);
     } else if (to == size()) {
-      next = reader.piece(Math.max(0, from - POP_AHEAD), from);
+      next = reader.boundedRange(Math.max(0, from - POP_READ_AHEAD), from);
     }
     for (Scored scored : next) {
       members.find(scored.member().toByteArray());
@@ -178,11 +178,11 @@ public final class TreeZSet extends StoredCollection<TreeZSet.Scored> {
   private static Scored scored(Page leaf, int index) {
     long sortable = leaf.keyNumber(index, 0, Long.BYTES);
     double score = scoreOf(sortable < 0 ? sortable ^ Long.MIN_VALUE : ~sortable);
-    boolean marked = leaf.valueLength(index) > 0;
-    if (marked && (score != 0 || !leaf.value(index).equals(NEGATIVE_ZERO))) {
+    boolean isNegativeZero = leaf.valueLength(index) > 0;
+    if (isNegativeZero && (score != 0 || !leaf.value(index).equals(NEGATIVE_ZERO))) {
       throw CommandError.unreadable();
     }
-    return new Scored(leaf.keyFrom(index, Long.BYTES), marked ? -0.0 : score);
+    return new Scored(leaf.keyFrom(index, Long.BYTES), isNegativeZero ? -0.0 : score);
   }
 
   private static double scoreOf(long bits) {

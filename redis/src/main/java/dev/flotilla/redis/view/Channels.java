@@ -14,7 +14,7 @@ public interface Channels {
    * Returns the number of subscriptions to exactly this channel, including those last reported by
    * other balancers.
    */
-  long subscribersEverywhere(ByteString channel, boolean isSharded);
+  long clusterSubscribers(ByteString channel, boolean isSharded);
 
   /** Returns the channels that have subscriptions, ignoring patterns. */
   List<ByteString> names();

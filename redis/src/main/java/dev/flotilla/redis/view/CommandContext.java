@@ -61,7 +61,7 @@ public interface CommandContext extends KeyView {
    * Returns an estimate of {@link #now} that may be slightly ahead. Unlike the exact time, it costs
    * a run on speculatively cached data no read from the cluster, but it must not appear in a reply.
    */
-  default long roughNow() {
+  default long approximateNow() {
     return now();
   }
 
@@ -177,10 +177,11 @@ public interface CommandContext extends KeyView {
    * when one of the keys changes.
    *
    * @param timeoutMillis the timeout, or 0 to wait indefinitely
-   * @param again the arguments for later runs, which differ from the original ones where XREAD has
-   *     resolved {@code $}
+   * @param retryArguments the arguments for later runs, which differ from the original ones where
+   *     XREAD has resolved {@code $}
    */
-  Reply block(List<ByteString> keys, long timeoutMillis, Reply onTimeout, List<ByteString> again);
+  Reply block(
+      List<ByteString> keys, long timeoutMillis, Reply onTimeout, List<ByteString> retryArguments);
 
   /**
    * Blocks like {@link #block}, on behalf of a member of a consumer group. The members of one group
@@ -191,7 +192,7 @@ public interface CommandContext extends KeyView {
       List<ByteString> keys,
       long timeoutMillis,
       Reply onTimeout,
-      List<ByteString> again);
+      List<ByteString> retryArguments);
 
   /**
    * Publishes a message if this run commits.
@@ -204,7 +205,7 @@ public interface CommandContext extends KeyView {
    * Adds a keyspace notification for a key that the command modifies, after the event that is
    * declared for the command in the command table.
    */
-  void report(ByteString key, KeyEvent event);
+  void notifyKeyEvent(ByteString key, KeyEvent event);
 
   Channels channels();
 

@@ -32,7 +32,7 @@ public final class CommandError extends RuntimeException {
    * Returns the error for an exceeded limit that, as in Redis, fails only one command of a MULTI or
    * script.
    */
-  public static CommandError exceeding(RedisLimit limit, String text) {
+  public static CommandError limitExceeded(RedisLimit limit, String text) {
     CommandError error = new CommandError(text);
     error.exceeded = new LimitExceeded(limit, text);
     return error;

@@ -16,11 +16,12 @@ public record Item(KeyType type, ByteString value, long expiresAtMillis) {
   /**
    * Creates an item from a record that was read from the cluster.
    *
-   * @param endsAtMillis the record's effective expiration time, which for a hash may be that of its
-   *     last field
+   * @param effectiveExpiryMillis the record's effective expiration time, which for a hash may be
+   *     that of its last field
    */
-  public static Item ofStored(ValueType type, ByteString value, long endsAtMillis) {
-    return new Item(KeyType.of(type), value, FieldExpiry.keyExpiryOf(type, value, endsAtMillis));
+  public static Item ofStored(ValueType type, ByteString value, long effectiveExpiryMillis) {
+    return new Item(
+        KeyType.of(type), value, FieldExpiry.keyExpiryOf(type, value, effectiveExpiryMillis));
   }
 
   /**
@@ -38,6 +39,6 @@ public record Item(KeyType type, ByteString value, long expiresAtMillis) {
    * @throws CommandError if the type is {@link KeyType#UNKNOWN}
    */
   public KeyType knownType() {
-    return type.known();
+    return type.requireKnown();
   }
 }

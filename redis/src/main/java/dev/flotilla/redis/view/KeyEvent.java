@@ -92,7 +92,7 @@ public enum KeyEvent {
    * Returns whether the event removes elements, and so also applies to a key that is deleted as a
    * result.
    */
-  public boolean takesElements() {
+  public boolean removesElements() {
     return switch (this) {
       case LPOP, RPOP, LREM, LTRIM, HDEL, SREM, SPOP -> true;
       case ZREM, ZREMRANGEBYRANK, ZREMRANGEBYSCORE, ZREMRANGEBYLEX, ZPOPMIN, ZPOPMAX -> true;

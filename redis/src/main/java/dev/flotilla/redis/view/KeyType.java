@@ -1,14 +1,14 @@
 package dev.flotilla.redis.view;
 
-import static dev.flotilla.redis.view.TreeForm.Length.ANY;
-import static dev.flotilla.redis.view.TreeForm.Length.NONE;
-import static dev.flotilla.redis.view.TreeForm.Length.atLeast;
-import static dev.flotilla.redis.view.TreeForm.Length.exactly;
+import static dev.flotilla.redis.view.TreeSchema.Length.ANY;
+import static dev.flotilla.redis.view.TreeSchema.Length.NONE;
+import static dev.flotilla.redis.view.TreeSchema.Length.atLeast;
+import static dev.flotilla.redis.view.TreeSchema.Length.exactly;
 
 import dev.flotilla.proto.kv.v1.ValueType;
 import dev.flotilla.proto.operation.ValueTypes;
-import dev.flotilla.redis.view.TreeForm.Length;
-import dev.flotilla.redis.view.TreeForm.Order;
+import dev.flotilla.redis.view.TreeSchema.Length;
+import dev.flotilla.redis.view.TreeSchema.Order;
 import java.util.List;
 
 /**
@@ -18,50 +18,50 @@ import java.util.List;
  * for a specific collection type refers to its constant.
  */
 public enum KeyType {
-  STRING(ValueType.VALUE_TYPE_STRING, Wakes.NOBODY, Elements.VALUES, 0),
+  STRING(ValueType.VALUE_TYPE_STRING, WaiterKind.NOBODY, Elements.VALUES, 0),
   HASH(
       ValueType.VALUE_TYPE_HASH,
-      Wakes.NOBODY,
+      WaiterKind.NOBODY,
       Elements.FIELDS,
       0,
-      new TreeForm(Order.HASH, ANY, ANY)),
+      new TreeSchema(Order.HASH, ANY, ANY)),
   LIST(
       ValueType.VALUE_TYPE_LIST,
-      Wakes.TAKERS,
+      WaiterKind.CONSUMERS,
       Elements.VALUES,
       0,
-      new TreeForm(Order.POSITION, NONE, ANY)),
+      new TreeSchema(Order.POSITION, NONE, ANY)),
   SET(
       ValueType.VALUE_TYPE_SET,
-      Wakes.NOBODY,
+      WaiterKind.NOBODY,
       Elements.VALUES,
       0,
-      new TreeForm(Order.HASH, ANY, NONE)),
+      new TreeSchema(Order.HASH, ANY, NONE)),
   ZSET(
       ValueType.VALUE_TYPE_ZSET,
-      Wakes.TAKERS,
+      WaiterKind.CONSUMERS,
       Elements.SCORED,
       0,
-      new TreeForm(Order.HASH, ANY, exactly(Double.BYTES)),
-      new TreeForm(Order.KEY, atLeast(Double.BYTES), new Length(0, 1))),
+      new TreeSchema(Order.HASH, ANY, exactly(Double.BYTES)),
+      new TreeSchema(Order.KEY, atLeast(Double.BYTES), new Length(0, 1))),
   STREAM(
       ValueType.VALUE_TYPE_STREAM,
-      Wakes.READERS,
+      WaiterKind.READERS,
       Elements.ENTRIES,
       5 * Long.BYTES,
-      new TreeForm(Order.KEY, exactly(2 * Long.BYTES), ANY)),
+      new TreeSchema(Order.KEY, exactly(2 * Long.BYTES), ANY)),
 
   /**
    * A type written by a later release. Such a key can be listed, expired and replaced, but not
    * read.
    */
-  UNKNOWN(ValueType.UNRECOGNIZED, Wakes.NOBODY, Elements.VALUES, 0);
+  UNKNOWN(ValueType.UNRECOGNIZED, WaiterKind.NOBODY, Elements.VALUES, 0);
 
   /** The kind of blocked commands that a write to the type wakes. */
-  public enum Wakes {
+  public enum WaiterKind {
     NOBODY,
     /** Commands that remove what they find, such as BLPOP, and are therefore woken in order. */
-    TAKERS,
+    CONSUMERS,
     /** Commands that remove nothing, such as XREAD, and are therefore all woken. */
     READERS
   }
@@ -80,34 +80,39 @@ public enum KeyType {
    * A stream's auxiliary trees: consumer groups, consumers, consumer names, pending entries by ID,
    * pending entries by consumer, and destroyed groups.
    */
-  private static final List<TreeForm> OF_GROUPS =
+  private static final List<TreeSchema> CONSUMER_GROUP_TREES =
       List.of(
-          new TreeForm(Order.KEY, ANY, exactly(29)),
-          new TreeForm(Order.KEY, atLeast(5), exactly(21)),
-          new TreeForm(Order.KEY, exactly(10), ANY),
-          new TreeForm(Order.KEY, exactly(21), new Length(14, 21)),
-          new TreeForm(Order.KEY, exactly(26), NONE),
-          new TreeForm(Order.KEY, exactly(5), NONE));
+          new TreeSchema(Order.KEY, ANY, exactly(29)),
+          new TreeSchema(Order.KEY, atLeast(5), exactly(21)),
+          new TreeSchema(Order.KEY, exactly(10), ANY),
+          new TreeSchema(Order.KEY, exactly(21), new Length(14, 21)),
+          new TreeSchema(Order.KEY, exactly(26), NONE),
+          new TreeSchema(Order.KEY, exactly(5), NONE));
 
   /** A hash's auxiliary trees: the expiring fields by name, and their names by expiration time. */
-  private static final List<TreeForm> OF_DEADLINES =
+  private static final List<TreeSchema> FIELD_EXPIRY_TREES =
       List.of(
-          new TreeForm(Order.HASH, ANY, atLeast(Long.BYTES)),
-          new TreeForm(Order.KEY, atLeast(Long.BYTES), NONE));
+          new TreeSchema(Order.HASH, ANY, atLeast(Long.BYTES)),
+          new TreeSchema(Order.KEY, atLeast(Long.BYTES), NONE));
 
   private final ValueType stored;
   private final String redisName;
-  private final Wakes wakes;
+  private final WaiterKind waiterKind;
   private final Elements elements;
   private final int headerBytes;
 
   @SuppressWarnings("ImmutableEnumChecker") // List.of returns an immutable list
-  private final List<TreeForm> trees;
+  private final List<TreeSchema> trees;
 
-  KeyType(ValueType stored, Wakes wakes, Elements elements, int headerBytes, TreeForm... trees) {
+  KeyType(
+      ValueType stored,
+      WaiterKind waiterKind,
+      Elements elements,
+      int headerBytes,
+      TreeSchema... trees) {
     this.stored = stored;
     this.redisName = ValueTypes.name(stored);
-    this.wakes = wakes;
+    this.waiterKind = waiterKind;
     this.elements = elements;
     this.headerBytes = headerBytes;
     this.trees = List.of(trees);
@@ -132,7 +137,7 @@ public enum KeyType {
    *
    * @throws CommandError if the type is {@link #UNKNOWN}
    */
-  public KeyType known() {
+  public KeyType requireKnown() {
     if (this == UNKNOWN) {
       throw new CommandError("ERR the key has a type that only a later release knows");
     }
@@ -148,8 +153,8 @@ public enum KeyType {
     return redisName;
   }
 
-  public Wakes wakes() {
-    return wakes;
+  public WaiterKind waiterKind() {
+    return waiterKind;
   }
 
   public Elements elements() {
@@ -172,7 +177,7 @@ public enum KeyType {
    * Returns whether the first tree is ordered by hash, so that insertions are scattered across it
    * whatever their order.
    */
-  public boolean isByHash() {
+  public boolean isHashOrdered() {
     return !trees.isEmpty() && trees.getFirst().order() == Order.HASH;
   }
 
@@ -180,7 +185,7 @@ public enum KeyType {
    * Returns the type's main trees, in stored order. The first contains every element that has no
    * expiration time.
    */
-  public List<TreeForm> trees() {
+  public List<TreeSchema> trees() {
     return trees;
   }
 
@@ -188,10 +193,10 @@ public enum KeyType {
    * Returns the optional auxiliary trees, which are stored after the {@link #trees} unless all of
    * them are empty.
    */
-  public List<TreeForm> furtherTrees() {
+  public List<TreeSchema> auxiliaryTrees() {
     return switch (this) {
-      case STREAM -> OF_GROUPS;
-      case HASH -> OF_DEADLINES;
+      case STREAM -> CONSUMER_GROUP_TREES;
+      case HASH -> FIELD_EXPIRY_TREES;
       default -> List.of();
     };
   }
@@ -199,9 +204,9 @@ public enum KeyType {
   /**
    * Returns the schema of one tree.
    *
-   * @param slot an index into the main trees followed by the auxiliary trees
+   * @param index an index into the main trees followed by the auxiliary trees
    */
-  public TreeForm tree(int slot) {
-    return slot < trees.size() ? trees.get(slot) : furtherTrees().get(slot - trees.size());
+  public TreeSchema tree(int index) {
+    return index < trees.size() ? trees.get(index) : auxiliaryTrees().get(index - trees.size());
   }
 }

@@ -134,7 +134,7 @@ public interface KeyView {
    * Replaces the target key with a non-expiring copy of a collection, and defers reading its parts
    * until the commit. Returns false unless the job is large.
    */
-  default boolean copyUnread(ByteString key, Item item, KeyView target, ByteString targetKey) {
+  default boolean copyLazily(ByteString key, Item item, KeyView target, ByteString targetKey) {
     return false;
   }
 }

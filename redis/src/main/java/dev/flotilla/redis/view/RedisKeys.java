@@ -24,23 +24,23 @@ public final class RedisKeys {
   /** The maximum size of a key, including its prefix. */
   public static final int MAX_KEY_BYTES = 4 << 10;
 
-  private static final ByteString[] DATABASES = new ByteString[CommandContext.DATABASES];
+  private static final ByteString[] DATABASE_PREFIXES = new ByteString[CommandContext.DATABASES];
 
   static {
-    Arrays.setAll(DATABASES, number -> ByteString.copyFromUtf8("redis/" + number + "/"));
+    Arrays.setAll(DATABASE_PREFIXES, number -> ByteString.copyFromUtf8("redis/" + number + "/"));
   }
 
   private RedisKeys() {}
 
   /** Returns the prefix of a database's keys. */
   public static ByteString prefix(int database) {
-    return DATABASES[database];
+    return DATABASE_PREFIXES[database];
   }
 
   /** Returns the database of a stored key, or -1 if it belongs to none. */
   public static int databaseOf(ByteString stored) {
-    for (int number = 0; number < DATABASES.length; number++) {
-      if (stored.startsWith(DATABASES[number])) {
+    for (int number = 0; number < DATABASE_PREFIXES.length; number++) {
+      if (stored.startsWith(DATABASE_PREFIXES[number])) {
         return number;
       }
     }
@@ -54,6 +54,6 @@ public final class RedisKeys {
 
   /** Returns the stored key for a key of a database. */
   public static ByteString of(int database, ByteString key) {
-    return DATABASES[database].concat(key);
+    return DATABASE_PREFIXES[database].concat(key);
   }
 }

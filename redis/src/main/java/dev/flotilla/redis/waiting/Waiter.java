@@ -21,7 +21,7 @@ public final class Waiter {
     void runAgain();
 
     /** Called when the wait has expired. The command is neither running nor queued. */
-    void giveUp();
+    void onTimeout();
   }
 
   private final Waiters waiters;
@@ -30,12 +30,12 @@ public final class Waiter {
   final long ticket;
 
   /** The wait queues that need the result of the current run; empty if none is in flight. */
-  final Set<WaitingLine> rounds = new LinkedHashSet<>();
+  final Set<WaitQueue> wokenBy = new LinkedHashSet<>();
 
   long runTicket;
   @Nullable Cancellable timeout;
-  private boolean overdue;
-  private boolean gone;
+  private boolean expired;
+  private boolean removed;
 
   Waiter(Waiters waiters, Command command, WaitingGroup group, long ticket) {
     this.group = group;
@@ -48,37 +48,37 @@ public final class Waiter {
    * Adds this waiter to the queue's current round, and schedules a run unless one is already in
    * flight.
    */
-  void joinRound(WaitingLine line) {
+  void joinRound(WaitQueue queue) {
     if (isIdle()) {
       runTicket = Long.MAX_VALUE;
-      waiters.runSoon(this);
+      waiters.scheduleRun(this);
     }
-    rounds.add(line);
+    wokenBy.add(queue);
   }
 
   void run() {
-    if (!gone) {
+    if (!removed) {
       runTicket = waiters.newTicket();
       command.runAgain();
     }
   }
 
   boolean isIdle() {
-    return rounds.isEmpty();
+    return wokenBy.isEmpty();
   }
 
-  public boolean isOverdue() {
-    return overdue;
+  public boolean isExpired() {
+    return expired;
   }
 
   /** Reports that the command has run, and would block again. */
   public void foundNothing() {
-    if (overdue) {
+    if (expired) {
       remove();
     }
     leaveRounds(true);
-    if (overdue) {
-      command.giveUp();
+    if (expired) {
+      command.onTimeout();
     }
   }
 
@@ -90,19 +90,19 @@ public final class Waiter {
 
   /** Ends the wait. A run in flight may still find data, so it is allowed to finish first. */
   public void expire() {
-    if (gone) {
+    if (removed) {
       return;
     }
-    overdue = true;
-    if (rounds.isEmpty()) {
+    expired = true;
+    if (wokenBy.isEmpty()) {
       remove();
-      command.giveUp();
+      command.onTimeout();
     }
   }
 
   private void remove() {
-    if (!gone) {
-      gone = true;
+    if (!removed) {
+      removed = true;
       if (timeout != null) {
         timeout.cancel();
       }
@@ -111,9 +111,9 @@ public final class Waiter {
   }
 
   private void leaveRounds(boolean foundNothing) {
-    List<WaitingLine> ended = List.copyOf(rounds);
+    List<WaitQueue> ended = List.copyOf(wokenBy);
     long started = runTicket;
-    rounds.clear();
-    ended.forEach(line -> line.runEnded(foundNothing, started));
+    wokenBy.clear();
+    ended.forEach(queue -> queue.runEnded(foundNothing, started));
   }
 }

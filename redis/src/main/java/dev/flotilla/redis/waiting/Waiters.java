@@ -8,7 +8,7 @@ import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.proto.operation.ValueTypes;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.view.KeyType;
-import dev.flotilla.redis.view.KeyType.Wakes;
+import dev.flotilla.redis.view.KeyType.WaiterKind;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -32,32 +32,32 @@ public final class Waiters {
    */
   private static final long MAX_TIMEOUT_MILLIS = TimeUnit.DAYS.toMillis(10_000);
 
-  private static final int RECENT_KEYS = 4096;
+  private static final int BUCKETS = 4096;
 
   private final TaskLoop loop;
-  private final StandingWatch watch;
+  private final OnDemandWatch watch;
 
   /** The wait queues of each stored key. */
-  private final Map<ByteString, Map<WaitingLine.Key, WaitingLine>> lines = new LinkedHashMap<>();
+  private final Map<ByteString, Map<WaitQueue.Key, WaitQueue>> queues = new LinkedHashMap<>();
 
   /**
    * The ticket of the latest change, indexed by key hash. A command that is about to block uses it
    * to detect a change since its read, without reading again.
    */
-  private final long[] recent = new long[RECENT_KEYS];
+  private final long[] changeTickets = new long[BUCKETS];
 
   /**
-   * The counterpart of {@link #recent} for changes that add no element but may remove a consumer
-   * group.
+   * The counterpart of {@link #changeTickets} for changes that add no element but may remove a
+   * consumer group.
    */
-  private final long[] recentOthers = new long[RECENT_KEYS];
+  private final long[] removalTickets = new long[BUCKETS];
 
   private final Map<Wait, WaitingGroup> groups = new LinkedHashMap<>();
   private final NavigableSet<Waiter> woken = new TreeSet<>(WaitingGroup.BY_ARRIVAL);
-  private long changes;
+  private long lastTicket;
 
   /** The ticket up to which the watch may have missed changes. */
-  private long completeAfter;
+  private long watchStartTicket;
 
   /**
    * Creates an instance without waiters.
@@ -69,25 +69,25 @@ public final class Waiters {
     EventFilter collections =
         EventFilter.ofTypes(
             KeyType.collections().stream()
-                .filter(type -> type.wakes() != Wakes.NOBODY)
+                .filter(type -> type.waiterKind() != WaiterKind.NOBODY)
                 .map(KeyType::stored)
                 .toArray(ValueType[]::new));
-    this.watch = new StandingWatch(watches, loop, keys, collections, new Changes());
+    this.watch = new OnDemandWatch(watches, loop, keys, collections, new WatchListener());
   }
 
   /** Returns the number of keys for which a command is waiting. */
   public int awaitedKeys() {
-    return lines.size();
+    return queues.size();
   }
 
   /** Returns the next ticket. A command must take its ticket before it reads its keys. */
   public long newTicket() {
-    return ++changes;
+    return ++lastTicket;
   }
 
   /** Queues a command that has found nothing. Call {@link #wakeIfChanged} next. */
   public Waiter park(Wait wait, long ticket, Waiter.Command command) {
-    WaitingGroup group = groups.computeIfAbsent(wait.withTimeout(0), this::enterLines);
+    WaitingGroup group = groups.computeIfAbsent(wait.withTimeout(0), this::joinQueues);
     Waiter waiter = new Waiter(this, command, group, ticket);
     group.waiters.add(waiter);
     if (wait.timeoutMillis() > 0 && wait.timeoutMillis() <= MAX_TIMEOUT_MILLIS) {
@@ -98,20 +98,19 @@ public final class Waiters {
                   TimeUnit.MILLISECONDS.toNanos(wait.timeoutMillis()),
                   () -> loop.execute(waiter::expire));
     }
-    watch.need();
+    watch.ensureOpen();
     return waiter;
   }
 
-  private WaitingGroup enterLines(Wait wait) {
+  private WaitingGroup joinQueues(Wait wait) {
     WaitingGroup group = new WaitingGroup(wait);
     for (ByteString key : wait.keys()) {
-      WaitingLine line =
-          lines
+      WaitQueue queue =
+          queues
               .computeIfAbsent(key, _ -> new LinkedHashMap<>())
-              .computeIfAbsent(
-                  new WaitingLine.Key(key, wait.type(), wait.group()), WaitingLine::new);
-      if (line.groups.add(group)) {
-        group.lines.add(line);
+              .computeIfAbsent(new WaitQueue.Key(key, wait.type(), wait.group()), WaitQueue::new);
+      if (queue.groups.add(group)) {
+        group.queues.add(queue);
       }
     }
     return group;
@@ -119,32 +118,33 @@ public final class Waiters {
 
   /** Wakes a new waiter's queues if their keys may have changed since its command arrived. */
   public void wakeIfChanged(Waiter waiter) {
-    long mark = waiter.ticket;
+    long arrivalTicket = waiter.ticket;
     long now = newTicket();
-    for (WaitingLine line : waiter.group.lines) {
-      if ((line.groups.size() > 1 || waiter.group.waiters.size() > 1) && !line.onlyRead()) {
+    for (WaitQueue queue : waiter.group.queues) {
+      if ((queue.groups.size() > 1 || waiter.group.waiters.size() > 1) && !queue.isNonConsuming()) {
         // Any change has woken an earlier waiter, and the queue keeps waking waiters until the key
         // is empty.
         continue;
       }
-      int slot = slot(line.key.key());
-      if (mark < completeAfter
-          || mark < recent[slot]
-          || (line.key.group() != null && mark < recentOthers[slot])) {
-        line.wake(now);
+      int bucket = bucket(queue.key.key());
+      if (arrivalTicket < watchStartTicket
+          || arrivalTicket < changeTickets[bucket]
+          || (queue.key.group() != null && arrivalTicket < removalTickets[bucket])) {
+        queue.wake(now);
       }
     }
   }
 
   /** Wakes the commands that wait for a written key. The type is null if the key was deleted. */
   public void changed(ByteString key, @Nullable KeyType type) {
-    long[] numbers = type == null || type.wakes() == Wakes.NOBODY ? recentOthers : recent;
-    numbers[slot(key)] = ++changes;
-    Map<WaitingLine.Key, WaitingLine> ofKey = lines.isEmpty() ? null : lines.get(key);
-    if (ofKey != null) {
-      for (WaitingLine line : List.copyOf(ofKey.values())) {
-        if (line.isConcernedBy(type)) {
-          line.wake(numbers[slot(key)]);
+    long[] tickets =
+        type == null || type.waiterKind() == WaiterKind.NOBODY ? removalTickets : changeTickets;
+    tickets[bucket(key)] = ++lastTicket;
+    Map<WaitQueue.Key, WaitQueue> keyQueues = queues.isEmpty() ? null : queues.get(key);
+    if (keyQueues != null) {
+      for (WaitQueue queue : List.copyOf(keyQueues.values())) {
+        if (queue.isAffectedBy(type)) {
+          queue.wake(tickets[bucket(key)]);
         }
       }
     }
@@ -154,7 +154,7 @@ public final class Waiters {
    * Schedules a waiter to run. The waiters that one commit wakes are collected, so that they run in
    * arrival order.
    */
-  void runSoon(Waiter waiter) {
+  void scheduleRun(Waiter waiter) {
     if (woken.isEmpty()) {
       loop.execute(this::runWoken);
     }
@@ -162,11 +162,11 @@ public final class Waiters {
   }
 
   private void runWoken() {
-    Set<WaitingLine> done = new LinkedHashSet<>();
+    Set<WaitQueue> done = new LinkedHashSet<>();
     for (Waiter waiter = woken.last(); waiter != null; waiter = woken.lower(waiter)) {
-      for (WaitingLine line : waiter.group.lines) {
-        if (!waiter.rounds.contains(line) && done.add(line)) {
-          line.wakeThoseBefore(waiter);
+      for (WaitQueue queue : waiter.group.queues) {
+        if (!waiter.wokenBy.contains(queue) && done.add(queue)) {
+          queue.wakeOlderThan(waiter);
         }
       }
     }
@@ -180,54 +180,54 @@ public final class Waiters {
     if (!group.waiters.isEmpty()) {
       return;
     }
-    groups.remove(group.what);
-    for (WaitingLine line : group.lines) {
-      line.groups.remove(group);
-      if (line.groups.isEmpty()) {
-        lines.computeIfPresent(
-            line.key.key(),
-            (_, ofKey) -> {
-              ofKey.remove(line.key);
-              return ofKey.isEmpty() ? null : ofKey;
+    groups.remove(group.condition);
+    for (WaitQueue queue : group.queues) {
+      queue.groups.remove(group);
+      if (queue.groups.isEmpty()) {
+        queues.computeIfPresent(
+            queue.key.key(),
+            (_, keyQueues) -> {
+              keyQueues.remove(queue.key);
+              return keyQueues.isEmpty() ? null : keyQueues;
             });
       }
     }
   }
 
-  private static int slot(ByteString key) {
+  private static int bucket(ByteString key) {
     int hash = key.hashCode();
-    return (hash ^ (hash >>> 12)) & (RECENT_KEYS - 1);
+    return (hash ^ (hash >>> 12)) & (BUCKETS - 1);
   }
 
   private void wakeAll() {
     long now = newTicket(); // shared, so one run satisfies all of a waiter's queues
 
-    lines.values().stream()
-        .flatMap(ofKey -> ofKey.values().stream())
+    queues.values().stream()
+        .flatMap(keyQueues -> keyQueues.values().stream())
         .toList()
-        .forEach(line -> line.wake(now));
+        .forEach(queue -> queue.wake(now));
   }
 
-  private final class Changes implements StandingWatch.User {
+  private final class WatchListener implements OnDemandWatch.Listener {
     @Override
     public boolean needsWatch() {
-      return !lines.isEmpty();
+      return !queues.isEmpty();
     }
 
     @Override
-    public void begun() {
-      completeAfter = ++changes;
+    public void onLive() {
+      watchStartTicket = ++lastTicket;
       wakeAll();
     }
 
     @Override
-    public void changed(List<Event> events) {
+    public void onEvents(List<Event> events) {
       for (Event event : events) {
         ByteString key = event.getKv().getKey();
         KeyType type = KeyType.of(ValueTypes.of(event.getValueType()));
         if (event.getType() == Event.EventType.PUT) {
           Waiters.this.changed(key, type);
-        } else if (type.wakes() == Wakes.READERS) {
+        } else if (type.waiterKind() == WaiterKind.READERS) {
           // Deleting a stream also deletes its consumer groups.
           Waiters.this.changed(key, null);
         }
@@ -239,7 +239,7 @@ public final class Waiters {
      * the waiters for keys in other groups.
      */
     @Override
-    public void stillInterrupted() {
+    public void onTickWhileInterrupted() {
       wakeAll();
     }
   }

@@ -14,12 +14,12 @@ final class WaitingGroup {
   static final Comparator<Waiter> BY_ARRIVAL = Comparator.comparingLong(waiter -> waiter.ticket);
 
   /** The condition that all these waiters share, with the timeout removed. */
-  final Wait what;
+  final Wait condition;
 
-  final List<WaitingLine> lines = new ArrayList<>(1);
+  final List<WaitQueue> queues = new ArrayList<>(1);
   final NavigableSet<Waiter> waiters = new TreeSet<>(BY_ARRIVAL);
 
-  WaitingGroup(Wait what) {
-    this.what = what;
+  WaitingGroup(Wait condition) {
+    this.condition = condition;
   }
 }

@@ -16,7 +16,7 @@ import java.util.function.ToLongFunction;
  */
 interface Bounds {
   /** Returns the ranks of the members within these bounds. */
-  IndexRange in(TreeZSet set);
+  IndexRange ranksIn(TreeZSet set);
 
   /** The property of the members that the bounds refer to. */
   enum By {
@@ -35,8 +35,8 @@ interface Bounds {
     ByteString max = reverse ? first : second;
     return switch (by) {
       case RANK -> ranks(Arguments.integer(first), Arguments.integer(second), reverse);
-      case SCORE -> between(score(min, false), score(max, true));
-      case LEX -> between(member(min, false), member(max, true));
+      case SCORE -> between(parseScoreBound(min, false), parseScoreBound(max, true));
+      case LEX -> between(parseLexBound(min, false), parseLexBound(max, true));
     };
   }
 
@@ -58,24 +58,24 @@ interface Bounds {
     };
   }
 
-  private static ToLongFunction<TreeZSet> score(ByteString text, boolean upper) {
-    boolean excluded = !text.isEmpty() && text.byteAt(0) == '(';
+  private static ToLongFunction<TreeZSet> parseScoreBound(ByteString text, boolean upper) {
+    boolean exclusive = !text.isEmpty() && text.byteAt(0) == '(';
     double score =
-        Floats.parseBound(excluded ? text.substring(1) : text)
+        Floats.parseBound(exclusive ? text.substring(1) : text)
             .orElseThrow(() -> new CommandError("ERR min or max is not a float"));
-    if (!excluded && score == (upper ? Double.POSITIVE_INFINITY : Double.NEGATIVE_INFINITY)) {
+    if (!exclusive && score == (upper ? Double.POSITIVE_INFINITY : Double.NEGATIVE_INFINITY)) {
       return set -> upper ? set.size() : 0;
     }
-    return set -> set.countBelow(score, upper != excluded);
+    return set -> set.countBelow(score, upper != exclusive);
   }
 
-  private static ToLongFunction<TreeZSet> member(ByteString text, boolean upper) {
-    int mark = text.isEmpty() ? 0 : text.byteAt(0);
-    if (mark == '(' || mark == '[') {
-      return set -> countBelow(set, text.substring(1), upper == (mark == '['));
+  private static ToLongFunction<TreeZSet> parseLexBound(ByteString text, boolean upper) {
+    int prefix = text.isEmpty() ? 0 : text.byteAt(0);
+    if (prefix == '(' || prefix == '[') {
+      return set -> countBelow(set, text.substring(1), upper == (prefix == '['));
     }
-    if (text.size() == 1 && (mark == '-' || mark == '+')) {
-      return set -> mark == '+' ? set.size() : 0;
+    if (text.size() == 1 && (prefix == '-' || prefix == '+')) {
+      return set -> prefix == '+' ? set.size() : 0;
     }
     throw new CommandError("ERR min or max not valid string range item");
   }

@@ -32,7 +32,7 @@ final class Combination {
 
     /** Returns the weighted score, treating infinity times zero as zero. */
     double weighted(double score) {
-      return orZero(score * weight);
+      return nanToZero(score * weight);
     }
   }
 
@@ -43,7 +43,7 @@ final class Combination {
 
     double of(double soFar, double next) {
       return switch (this) {
-        case SUM -> orZero(soFar + next);
+        case SUM -> nanToZero(soFar + next);
         case MIN -> next < soFar ? next : soFar;
         case MAX -> next > soFar ? next : soFar;
       };
@@ -65,9 +65,9 @@ final class Combination {
   }
 
   /** Parses and applies the WEIGHTS option, which has one weight per input. */
-  void weigh(List<ByteString> weights) {
+  void setWeights(List<ByteString> weights) {
     for (int i = 0; i < inputs.size(); i++) {
-      double weight = Arguments.real(weights.get(i), "ERR weight value is not a float");
+      double weight = Arguments.parseDouble(weights.get(i), "ERR weight value is not a float");
       inputs.set(i, new Input(inputs.get(i).set, weight));
     }
   }
@@ -108,7 +108,7 @@ final class Combination {
     List<Scored> result = new ArrayList<>();
     long window = limit == 0 ? smallest.size() : Math.clamp(limit, FIRST_WINDOW, 1L << 32);
     for (long from = 0; from < smallest.size(); from += window, window *= 4) {
-      limitLookups(Math.min(from + window, smallest.size()));
+      checkLookupLimit(Math.min(from + window, smallest.size()));
       for (Scored scored : smallest.range(from, from + window)) {
         Double score = scoreInAll(ordered, scored);
         if (score != null) {
@@ -172,7 +172,7 @@ final class Combination {
     return new ArrayList<>(result.values());
   }
 
-  private void limitLookups(long members) {
+  private void checkLookupLimit(long members) {
     // Lookups cost time but no memory, and a command that runs with the raised ("large") limits is
     // bounded only by memory.
     limits.requireElements(limits.isLarge() ? members : members * (inputs.size() - 1), 0);
@@ -186,7 +186,7 @@ final class Combination {
     return inputs.stream().sorted(Comparator.comparingLong(input -> input.set.size())).toList();
   }
 
-  private static double orZero(double score) {
+  private static double nanToZero(double score) {
     return Double.isNaN(score) ? 0 : score;
   }
 }

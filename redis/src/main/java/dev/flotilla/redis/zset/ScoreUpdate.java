@@ -35,11 +35,11 @@ public final class ScoreUpdate {
   public static Reply run(CommandContext context, List<ByteString> arguments, boolean increments) {
     ScoreUpdate update = new ScoreUpdate(increments);
     Options options = new Options(arguments, 2);
-    update.read(options);
+    update.parseOptions(options);
     return update.apply(context, arguments.get(1), options.rest());
   }
 
-  private void read(Options options) {
+  private void parseOptions(Options options) {
     while (options.hasNext()) {
       if (options.take("NX")) {
         onlyNew = true;
@@ -63,7 +63,7 @@ public final class ScoreUpdate {
     checkOptions(pairs.size());
     double[] scores = new double[pairs.size() / 2];
     for (int i = 0; i < scores.length; i++) {
-      scores[i] = Arguments.real(pairs.get(2 * i));
+      scores[i] = Arguments.parseDouble(pairs.get(2 * i));
     }
     TreeZSet set = TreeZSet.open(context, key);
     Double result = null;
@@ -72,10 +72,10 @@ public final class ScoreUpdate {
     }
     set.save();
     if (added + changed > 0) {
-      context.report(key, increments ? KeyEvent.ZINCR : KeyEvent.ZADD);
+      context.notifyKeyEvent(key, increments ? KeyEvent.ZINCR : KeyEvent.ZADD);
     }
     return increments
-        ? ScoreSyntax.reply(result)
+        ? ZSetResults.reply(result)
         : Reply.integer(added + (countsChanges ? changed : 0));
   }
 
@@ -100,12 +100,12 @@ public final class ScoreUpdate {
     // Only these options need the old score in advance, so a plain ZADD looks the member up just
     // once.
     if (onlyNew || onlyPresent || onlyGreater || onlyLess || increments) {
-      score = decide(set.score(member), given);
+      score = newScore(set.score(member), given);
       if (score == null) {
         return null;
       }
     }
-    Double old = set.put(member, ScoreSyntax.stored(score));
+    Double old = set.put(member, ZSetResults.normalizeZero(score));
     if (old == null) {
       added++;
     } else if (old.doubleValue() != score.doubleValue()) {
@@ -114,7 +114,7 @@ public final class ScoreUpdate {
     return score;
   }
 
-  private @Nullable Double decide(@Nullable Double old, double given) {
+  private @Nullable Double newScore(@Nullable Double old, double given) {
     if (old == null) {
       return onlyPresent ? null : given;
     }

@@ -26,11 +26,11 @@ import java.util.Locale;
  * sets.
  */
 final class ZSetAlgebra {
-  private static final String WEIGHTS =
+  private static final String WEIGHTED_SYNTAX =
       " numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE (SUM | MIN | MAX)]";
 
   private static final Comparator<Scored> BY_SCORE =
-      Comparator.<Scored>comparingDouble(scored -> ScoreSyntax.stored(scored.score()))
+      Comparator.<Scored>comparingDouble(scored -> ZSetResults.normalizeZero(scored.score()))
           .thenComparing(Scored::member, ByteString.unsignedLexicographicalComparator());
 
   private enum Operation {
@@ -50,14 +50,14 @@ final class ZSetAlgebra {
   static void register(CommandTable.Builder table) {
     table
         .add(
-            "ZUNION" + WEIGHTS + " [WITHSCORES]",
+            "ZUNION" + WEIGHTED_SYNTAX + " [WITHSCORES]",
             -3,
             counted(1),
             "Returns the members that are in any of the sets.",
             handler(Operation.UNION, Output.REPLY),
             READONLY)
         .add(
-            "ZINTER" + WEIGHTS + " [WITHSCORES]",
+            "ZINTER" + WEIGHTED_SYNTAX + " [WITHSCORES]",
             -3,
             counted(1),
             "Returns the members that are in all of the sets.",
@@ -71,7 +71,7 @@ final class ZSetAlgebra {
             handler(Operation.DIFF, Output.REPLY),
             READONLY)
         .add(
-            "ZUNIONSTORE destination" + WEIGHTS,
+            "ZUNIONSTORE destination" + WEIGHTED_SYNTAX,
             -4,
             firstAndCounted(2),
             "Stores the members that are in any of the sets.",
@@ -80,7 +80,7 @@ final class ZSetAlgebra {
             notifies(KeyEvent.ZUNIONSTORE),
             DENYOOM)
         .add(
-            "ZINTERSTORE destination" + WEIGHTS,
+            "ZINTERSTORE destination" + WEIGHTED_SYNTAX,
             -4,
             firstAndCounted(2),
             "Stores the members that are in all of the sets.",
@@ -120,13 +120,13 @@ final class ZSetAlgebra {
     }
     Combination combination = new Combination(context.limits());
     options.next(keys).forEach(key -> combination.add(context, key));
-    boolean weighs = operation != Operation.DIFF && output != Output.COUNT;
+    boolean acceptsWeights = operation != Operation.DIFF && output != Output.COUNT;
     boolean withScores = false;
     long limit = 0;
     while (options.hasNext()) {
-      if (weighs && options.take("WEIGHTS")) {
-        combination.weigh(options.next(keys));
-      } else if (weighs && options.take("AGGREGATE")) {
+      if (acceptsWeights && options.take("WEIGHTS")) {
+        combination.setWeights(options.next(keys));
+      } else if (acceptsWeights && options.take("AGGREGATE")) {
         combination.aggregateBy(options.next());
       } else if (output == Output.REPLY && options.take("WITHSCORES")) {
         withScores = true;
@@ -147,17 +147,17 @@ final class ZSetAlgebra {
         };
     members.sort(BY_SCORE);
     return output == Output.STORE
-        ? ScoreSyntax.store(context, arguments.get(1), members)
-        : ScoreSyntax.reply(members, withScores);
+        ? ZSetResults.store(context, arguments.get(1), members)
+        : ZSetResults.reply(members, withScores);
   }
 
   private static String name(Operation operation, Output output) {
-    String ending =
+    String suffix =
         switch (output) {
           case REPLY -> "";
           case STORE -> "store";
           case COUNT -> "card";
         };
-    return "z" + operation.name().toLowerCase(Locale.ROOT) + ending;
+    return "z" + operation.name().toLowerCase(Locale.ROOT) + suffix;
   }
 }

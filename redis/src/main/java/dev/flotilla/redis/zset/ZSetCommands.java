@@ -15,7 +15,7 @@ import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.resp.DoubleText;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.tree.CollectionScan;
-import dev.flotilla.redis.tree.Picks;
+import dev.flotilla.redis.tree.RandomSampling;
 import dev.flotilla.redis.tree.TreeZSet;
 import dev.flotilla.redis.tree.TreeZSet.Scored;
 import dev.flotilla.redis.view.CommandContext;
@@ -124,14 +124,14 @@ public final class ZSetCommands {
   }
 
   private static Reply zscore(CommandContext context, List<ByteString> arguments) {
-    return ScoreSyntax.reply(TreeZSet.open(context, arguments.get(1)).score(arguments.get(2)));
+    return ZSetResults.reply(TreeZSet.open(context, arguments.get(1)).score(arguments.get(2)));
   }
 
   private static Reply zmscore(CommandContext context, List<ByteString> arguments) {
     TreeZSet set = TreeZSet.open(context, arguments.get(1));
     List<Reply> scores = new ArrayList<>(arguments.size() - 2);
     for (ByteString member : new Options(arguments, 2).rest()) {
-      scores.add(ScoreSyntax.reply(set.score(member)));
+      scores.add(ZSetResults.reply(set.score(member)));
     }
     return Reply.array(scores);
   }
@@ -142,7 +142,7 @@ public final class ZSetCommands {
     }
     Options options = new Options(arguments, 3);
     boolean withScore = options.take("WITHSCORE");
-    options.end();
+    options.expectEnd();
     TreeZSet set = TreeZSet.open(context, arguments.get(1));
     long rank = set.rank(arguments.get(2));
     if (rank < 0) {
@@ -150,21 +150,21 @@ public final class ZSetCommands {
     }
     Reply position = Reply.integer(reverse ? set.size() - 1 - rank : rank);
     return withScore
-        ? Reply.array(position, ScoreSyntax.reply(set.score(arguments.get(2))))
+        ? Reply.array(position, ZSetResults.reply(set.score(arguments.get(2))))
         : position;
   }
 
   private static Reply zrandmember(CommandContext context, List<ByteString> arguments) {
     if (arguments.size() == 2) {
-      List<Scored> picked = pick(context, arguments.get(1), 1);
+      List<Scored> picked = sample(context, arguments.get(1), 1);
       return picked.isEmpty() ? Reply.NULL : Reply.bulk(picked.getFirst().member());
     }
-    long count = Picks.count(arguments, "WITHSCORES");
-    return ScoreSyntax.reply(pick(context, arguments.get(1), count), arguments.size() == 4);
+    long count = RandomSampling.parseCount(arguments, "WITHSCORES");
+    return ZSetResults.reply(sample(context, arguments.get(1), count), arguments.size() == 4);
   }
 
-  private static List<Scored> pick(CommandContext context, ByteString key, long count) {
-    return TreeZSet.open(context, key).pick(context.random(), count);
+  private static List<Scored> sample(CommandContext context, ByteString key, long count) {
+    return TreeZSet.open(context, key).sample(context.random(), count);
   }
 
   private static Reply zscan(CommandContext context, List<ByteString> arguments) {

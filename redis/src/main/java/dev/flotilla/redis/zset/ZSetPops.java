@@ -91,7 +91,7 @@ final class ZSetPops {
     }
     if (arguments.size() == 3) {
       long count = Arguments.count(arguments.get(2));
-      return ScoreSyntax.reply(take(context, arguments.get(1), count, highest), true);
+      return ZSetResults.reply(take(context, arguments.get(1), count, highest), true);
     }
     List<Scored> taken = take(context, arguments.get(1), 1, highest);
     return taken.isEmpty() ? Reply.EMPTY_ARRAY : pair(taken.getFirst());
@@ -99,7 +99,7 @@ final class ZSetPops {
 
   private static Reply blockingPop(
       CommandContext context, List<ByteString> arguments, boolean highest) {
-    long timeout = Pops.timeoutOfSeconds(arguments.getLast());
+    long timeout = Pops.parseTimeoutSeconds(arguments.getLast());
     List<ByteString> keys = arguments.subList(1, arguments.size() - 1);
     ByteString key = Pops.firstPresent(context, keys, KeyType.ZSET);
     if (key == null) {
@@ -115,24 +115,24 @@ final class ZSetPops {
   }
 
   private static Reply zmpop(CommandContext context, List<ByteString> arguments) {
-    Reply taken = takeSeveral(context, Pops.Several.parse(arguments, 1, "MIN", "MAX"));
+    Reply taken = multiPop(context, Pops.MultiPop.parse(arguments, 1, "MIN", "MAX"));
     return taken == null ? Reply.NULL_ARRAY : taken;
   }
 
   private static Reply bzmpop(CommandContext context, List<ByteString> arguments) {
-    Pops.Several pop = Pops.Several.parse(arguments, 2, "MIN", "MAX");
-    long timeout = Pops.timeoutOfSeconds(arguments.get(1));
-    Reply taken = takeSeveral(context, pop);
+    Pops.MultiPop pop = Pops.MultiPop.parse(arguments, 2, "MIN", "MAX");
+    long timeout = Pops.parseTimeoutSeconds(arguments.get(1));
+    Reply taken = multiPop(context, pop);
     return taken == null ? context.block(pop.keys(), timeout, Reply.NULL_ARRAY, arguments) : taken;
   }
 
-  private static @Nullable Reply takeSeveral(CommandContext context, Pops.Several pop) {
+  private static @Nullable Reply multiPop(CommandContext context, Pops.MultiPop pop) {
     ByteString key = Pops.firstPresent(context, pop.keys(), KeyType.ZSET);
     if (key == null) {
       return null;
     }
     List<Scored> taken = take(context, key, pop.count(), pop.fromEnd());
-    context.report(key, pop.fromEnd() ? KeyEvent.ZPOPMAX : KeyEvent.ZPOPMIN);
+    context.notifyKeyEvent(key, pop.fromEnd() ? KeyEvent.ZPOPMAX : KeyEvent.ZPOPMIN);
     return Reply.array(Reply.bulk(key), Reply.array(taken.stream().map(ZSetPops::pair).toList()));
   }
 

@@ -127,7 +127,7 @@ final class ZSetRanges {
     return (context, arguments) -> {
       Selection selection = new Selection(by, reverse, false);
       List<Scored> members = selection.read(context, arguments.subList(1, arguments.size()));
-      return ScoreSyntax.reply(
+      return ZSetResults.reply(
           selection.reverse ? members.reversed() : members, selection.withScores);
     };
   }
@@ -135,13 +135,13 @@ final class ZSetRanges {
   private static Reply zrangestore(CommandContext context, List<ByteString> arguments) {
     List<Scored> members =
         new Selection(null, false, true).read(context, arguments.subList(2, arguments.size()));
-    return ScoreSyntax.store(context, arguments.get(1), members);
+    return ZSetResults.store(context, arguments.get(1), members);
   }
 
   private static CommandHandler count(By by) {
     return (context, arguments) -> {
       Bounds bounds = Bounds.parse(by, arguments.get(2), arguments.get(3), false);
-      return Reply.integer(bounds.in(TreeZSet.open(context, arguments.get(1))).length());
+      return Reply.integer(bounds.ranksIn(TreeZSet.open(context, arguments.get(1))).length());
     };
   }
 
@@ -149,7 +149,7 @@ final class ZSetRanges {
     return (context, arguments) -> {
       Bounds bounds = Bounds.parse(by, arguments.get(2), arguments.get(3), false);
       TreeZSet set = TreeZSet.open(context, arguments.get(1));
-      IndexRange range = bounds.in(set);
+      IndexRange range = bounds.ranksIn(set);
       set.removeRange(range.from(), range.to());
       set.save();
       return Reply.integer(range.length());
@@ -161,7 +161,7 @@ final class ZSetRanges {
    * range type and the direction.
    */
   private static final class Selection {
-    private final boolean choosesDirection;
+    private final boolean acceptsRev;
     private final boolean stores;
     private @Nullable By by;
     private boolean reverse;
@@ -175,7 +175,7 @@ final class ZSetRanges {
      * @param by the range type, or null if the options determine the type and the direction
      */
     Selection(@Nullable By by, boolean reverse, boolean stores) {
-      this.choosesDirection = by == null;
+      this.acceptsRev = by == null;
       this.by = by;
       this.reverse = reverse;
       this.stores = stores;
@@ -190,7 +190,7 @@ final class ZSetRanges {
       By order = parseOptions(arguments);
       Bounds bounds = Bounds.parse(order, arguments.get(1), arguments.get(2), reverse);
       TreeZSet set = TreeZSet.open(context, arguments.getFirst());
-      IndexRange range = bounds.in(set);
+      IndexRange range = bounds.ranksIn(set);
       if (order != By.RANK) {
         range = offset < 0 ? IndexRange.EMPTY : range.skip(offset, reverse);
         range = limit < 0 ? range : range.take(limit, reverse);
@@ -206,7 +206,7 @@ final class ZSetRanges {
         } else if (options.take("LIMIT", 2)) {
           offset = options.integer();
           limit = options.integer();
-        } else if (choosesDirection && !reverse && options.take("REV")) {
+        } else if (acceptsRev && !reverse && options.take("REV")) {
           reverse = true;
         } else if (by == null && options.take("BYSCORE")) {
           by = By.SCORE;

@@ -92,7 +92,7 @@ class CommandTableTest {
   }
 
   private static String words(Reply reply) {
-    return switch (Reply.in(RespVersion.RESP2, reply)) {
+    return switch (Reply.forVersion(RespVersion.RESP2, reply)) {
       case Reply.Array array ->
           array.items().stream()
               .map(CommandTableTest::words)

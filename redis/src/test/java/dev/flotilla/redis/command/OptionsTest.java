@@ -23,7 +23,7 @@ class OptionsTest {
     assertThat(options.keyword()).isEqualTo("REST");
     assertThat(options.take("REST")).isFalse();
     assertThat(options.rest()).isEmpty();
-    options.end();
+    options.expectEnd();
   }
 
   @Test
@@ -41,7 +41,7 @@ class OptionsTest {
     assertThatThrownBy(() -> after("CMD a b").next(Long.MAX_VALUE)).hasMessage(SYNTAX);
     assertThatThrownBy(() -> after("CMD a").require(2)).hasMessage(SYNTAX);
     assertThatThrownBy(() -> after("CMD a").expect("B")).hasMessage(SYNTAX);
-    assertThatThrownBy(() -> after("CMD a").end()).hasMessage(SYNTAX);
+    assertThatThrownBy(() -> after("CMD a").expectEnd()).hasMessage(SYNTAX);
   }
 
   @Test

@@ -111,7 +111,7 @@ class DumpTest {
     List<Element> all = new ArrayList<>();
     do {
       List<Element> piece = reader.next();
-      assertThat(Element.firstPiece(piece)).isEqualTo(piece.size());
+      assertThat(Element.firstChunkSize(piece)).isEqualTo(piece.size());
       all.addAll(piece);
     } while (reader.hasMore());
     return all;

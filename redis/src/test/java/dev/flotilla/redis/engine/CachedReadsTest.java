@@ -14,7 +14,7 @@ import dev.flotilla.redis.engine.MemoryGroups.Trouble;
 import dev.flotilla.redis.engine.RedisFixture.Client;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.EngineErrors;
-import dev.flotilla.redis.view.KeyRights;
+import dev.flotilla.redis.view.KeyPermissions;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
@@ -43,12 +43,12 @@ class CachedReadsTest {
   /** The replies that need no turn of the loop, and so no message. */
   private static boolean isAnsweredAtOnce(Client client, String line) {
     client.send(line);
-    return client.session.unanswered() == 0;
+    return client.session.pendingCount() == 0;
   }
 
-  private static KeyRights allBut(String key) {
+  private static KeyPermissions allBut(String key) {
     ByteString hidden = ByteString.copyFromUtf8("redis/0/" + key);
-    return new KeyRights() {
+    return new KeyPermissions() {
       @Override
       public String user() {
         return "limited";

@@ -63,7 +63,7 @@ class DepartedClientTest {
     client.send("INCR " + b, "WATCH " + b, "INCR " + b);
     timeOutAndThen(unlock);
     assertThat(redis.run("GET " + b)).isEqualTo(NULL);
-    assertThat(client.session.unanswered()).isZero();
+    assertThat(client.session.pendingCount()).isZero();
   }
 
   @Test

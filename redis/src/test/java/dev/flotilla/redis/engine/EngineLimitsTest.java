@@ -150,14 +150,14 @@ class EngineLimitsTest {
     redis.run("FILL k 2500 0");
     RedisFixture.Client client = redis.connect();
     client.send("KEYS *");
-    redis.loop.runUntil(() -> !engine.isIdle() || client.session.unanswered() == 0);
-    assertThat(client.session.unanswered()).isOne();
+    redis.loop.runUntil(() -> !engine.isIdle() || client.session.pendingCount() == 0);
+    assertThat(client.session.pendingCount()).isOne();
     assertThat(((Reply.Array) client.await().getFirst()).items()).hasSize(2500);
 
     long all = ReadMemory.MAX_BYTES;
-    engine.memory().hold(0, all);
+    engine.memory().resize(0, all);
     assertThat(textOf(client.run("KEYS *"))).startsWith("TRYAGAIN").contains("no memory");
-    engine.memory().hold(all, 0);
+    engine.memory().resize(all, 0);
   }
 
   @Test

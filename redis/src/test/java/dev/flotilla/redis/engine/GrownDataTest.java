@@ -154,7 +154,8 @@ class GrownDataTest {
   void aCopyMustFitTheRoomOfItsQuota() {
     fill("RPUSH list", 10_000, GrownDataTest::job);
     redis.largeJobs =
-        redis.largeJobs.withQuotaRoom(() -> Map.of(ByteString.copyFromUtf8("redis/0/"), 1L << 20));
+        redis.largeJobs.withRemainingQuota(
+            () -> Map.of(ByteString.copyFromUtf8("redis/0/"), 1L << 20));
     Client client = redis.addBalancer().connect();
 
     assertThat(ReplyText.of(client.run("COPY list copy"))).contains("OOM");
@@ -199,7 +200,7 @@ class GrownDataTest {
     int added = 0;
 
     client.send(command);
-    while (client.session.unanswered() > 0 && added < 1_000) {
+    while (client.session.pendingCount() > 0 && added < 1_000) {
       assertThat(redis.run("ZADD later 2 new" + added++)).isEqualTo(Reply.ONE);
     }
 

@@ -12,7 +12,7 @@ final class LargeMemoryTest {
   private final RedisFixture.Client holder = redis.connect();
 
   LargeMemoryTest() {
-    holder.session.holdLargeMemory(120 << 20, 86 << 20); // leaves 10 MiB
+    holder.session.setLargeMemoryUsage(120 << 20, 86 << 20); // leaves 10 MiB
   }
 
   @Test
@@ -25,10 +25,10 @@ final class LargeMemoryTest {
     RedisFixture.Client client = redis.connect();
     client.send("FILL k 12 1000000");
     redis.advance(Duration.ofSeconds(20));
-    holder.session.holdLargeMemory(120 << 20, 0);
+    holder.session.setLargeMemoryUsage(120 << 20, 0);
     assertThat(holder.run("FILL own 5 1000000")).isEqualTo(Reply.OK);
     assertThat(client.take()).isEmpty();
-    holder.session.holdLargeMemory(0, 0);
+    holder.session.setLargeMemoryUsage(0, 0);
     assertThat(client.await()).containsExactly(Reply.OK);
   }
 

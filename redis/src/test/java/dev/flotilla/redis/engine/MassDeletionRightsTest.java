@@ -7,7 +7,7 @@ import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.engine.RedisFixture.Client;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.EngineErrors;
-import dev.flotilla.redis.view.KeyRights;
+import dev.flotilla.redis.view.KeyPermissions;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
@@ -20,7 +20,7 @@ final class MassDeletionRightsTest {
   private boolean allowed = true;
   private boolean logWorks = true;
 
-  private final class Rights implements KeyRights {
+  private final class Rights implements KeyPermissions {
     @Override
     public boolean mayMassDelete() {
       return allowed;

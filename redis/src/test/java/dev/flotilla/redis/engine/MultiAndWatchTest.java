@@ -60,7 +60,7 @@ class MultiAndWatchTest {
     }
     client.send("MULTI", "INCR n");
     client.session.submit(
-        new PendingCommand(null, List.of()).dropped(Reply.error("ERR dropped"), false));
+        new PendingCommand(null, List.of()).markDropped(Reply.error("ERR dropped"), false));
     List<Reply> replies = client.pipeline("EXEC");
     assertThat(textOf(replies.get(2))).isEqualTo("ERR dropped");
     assertThat(textOf(replies.get(3))).startsWith("EXECABORT");
@@ -144,7 +144,7 @@ class MultiAndWatchTest {
     client.local.put(
         "own",
         () -> {
-          unansweredAtCall.add(client.session.unanswered());
+          unansweredAtCall.add(client.session.pendingCount());
           return own;
         });
     client.send("INCR n", "OWN", "INCR n");

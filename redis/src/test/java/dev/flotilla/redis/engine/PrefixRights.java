@@ -2,12 +2,12 @@ package dev.flotilla.redis.engine;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.range.KeyInterval;
-import dev.flotilla.redis.view.KeyRights;
+import dev.flotilla.redis.view.KeyPermissions;
 import java.util.List;
 import java.util.stream.Stream;
 
 /** The rights to read and write the stored keys with some prefixes. */
-public record PrefixRights(List<KeyInterval> granted) implements KeyRights {
+public record PrefixRights(List<KeyInterval> granted) implements KeyPermissions {
   public static PrefixRights of(String... prefixes) {
     return new PrefixRights(
         Stream.of(prefixes).map(ByteString::copyFromUtf8).map(KeyInterval::ofPrefix).toList());

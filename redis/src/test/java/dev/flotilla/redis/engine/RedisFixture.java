@@ -31,7 +31,7 @@ import dev.flotilla.redis.session.PendingCommand;
 import dev.flotilla.redis.session.RedisSession;
 import dev.flotilla.redis.session.SessionContext;
 import dev.flotilla.redis.session.SessionPeer;
-import dev.flotilla.redis.view.KeyRights;
+import dev.flotilla.redis.view.KeyPermissions;
 import dev.flotilla.redis.view.RedisLimit;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -158,8 +158,8 @@ public final class RedisFixture {
   }
 
   /** The rights of a user who may read all keys, and write none. */
-  public static KeyRights reader(String name) {
-    return new KeyRights() {
+  public static KeyPermissions reader(String name) {
+    return new KeyPermissions() {
       @Override
       public String user() {
         return name;
@@ -261,12 +261,12 @@ public final class RedisFixture {
 
     private final class Threads implements Workers {
       @Override
-      public Executor brief() {
+      public Executor shortTasks() {
         return scripts;
       }
 
       @Override
-      public Executor lengthy() {
+      public Executor longTasks() {
         return lengthy;
       }
 
@@ -289,7 +289,7 @@ public final class RedisFixture {
       }
 
       @Override
-      public void yielded() {
+      public void batchYielded() {
         yields++;
       }
 
@@ -309,7 +309,7 @@ public final class RedisFixture {
       }
 
       @Override
-      public void lookedUp(int found, int absent) {
+      public void recordLookups(int found, int absent) {
         hits += found;
         misses += absent;
       }
@@ -319,7 +319,7 @@ public final class RedisFixture {
   /** One connection. */
   public final class Client {
     public final RedisSession session;
-    public KeyRights rights = KeyRights.ALL;
+    public KeyPermissions rights = KeyPermissions.ALL;
 
     public RespVersion version = RespVersion.RESP2;
     public boolean hasRoomToWait = true;
@@ -327,7 +327,7 @@ public final class RedisFixture {
     public long unreadBytes;
 
     /** Why the engine has closed it, if it has. */
-    public Subscriber.@Nullable Fault disconnected;
+    public Subscriber.@Nullable DisconnectReason disconnected;
 
     /** The stored keys that it was denied. */
     public final List<String> denied = new ArrayList<>();
@@ -379,7 +379,7 @@ public final class RedisFixture {
 
     /** Runs the loop until all its commands are answered, and takes their replies. */
     public List<Reply> await() {
-      loop.runUntil(() -> session.unanswered() == 0);
+      loop.runUntil(() -> session.pendingCount() == 0);
       return take();
     }
 
@@ -394,7 +394,7 @@ public final class RedisFixture {
     private final class Peer implements SessionPeer {
       @Override
       public @Nullable Reply admit(CommandSpec spec, PendingCommand command) {
-        return admission.apply(command.words);
+        return admission.apply(command.arguments);
       }
 
       @Override
@@ -444,13 +444,13 @@ public final class RedisFixture {
       }
 
       @Override
-      public void disconnect(Subscriber.Fault fault) {
+      public void disconnect(Subscriber.DisconnectReason fault) {
         disconnected = fault;
         session.close();
       }
 
       @Override
-      public void denied(ByteString key, boolean write) {
+      public void onDenied(ByteString key, boolean write) {
         denied.add(key.toStringUtf8());
       }
     }

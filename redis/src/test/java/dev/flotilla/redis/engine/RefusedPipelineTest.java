@@ -100,7 +100,7 @@ class RefusedPipelineTest {
   void aCommandThatTheConnectionHasDroppedRefusesTheRestToo() {
     client.session.submit(
         new PendingCommand(null, List.of())
-            .dropped(Reply.error("TRYAGAIN too many operations are in flight"), false));
+            .markDropped(Reply.error("TRYAGAIN too many operations are in flight"), false));
     assertThat(textOf(client.run("INCR " + a))).startsWith("TRYAGAIN");
     assertThat(client.run("INCR " + a)).isEqualTo(integer(1));
   }

@@ -10,7 +10,7 @@ public final class ReplyText {
   private ReplyText() {}
 
   public static String of(Reply reply) {
-    return switch (Reply.in(RespVersion.RESP2, reply)) {
+    return switch (Reply.forVersion(RespVersion.RESP2, reply)) {
       case Reply.Status status -> "+" + status.text().toStringUtf8();
       case Reply.Failure failure -> "-" + failure.text().toStringUtf8();
       case Reply.Int number -> ":" + number.value();

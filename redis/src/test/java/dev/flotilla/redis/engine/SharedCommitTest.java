@@ -152,7 +152,7 @@ class SharedCommitTest {
     groups.set(1, Trouble.ANSWERS_LOST);
     sendMultis();
     redis.advance(Duration.ofSeconds(20));
-    clients.forEach(client -> assertThat(client.session.unanswered()).isPositive());
+    clients.forEach(client -> assertThat(client.session.pendingCount()).isPositive());
 
     groups.set(1, Trouble.NONE);
 

@@ -96,7 +96,7 @@ class TwoBalancersTest {
     one.scripts = task -> redis.loop.after(TimeUnit.MILLISECONDS.toNanos(5), task);
     here.send("CALLS 'INCR n'");
     int others = 0;
-    while (here.session.unanswered() > 0) {
+    while (here.session.pendingCount() > 0) {
       redis.advance(Duration.ofMillis(1));
       assertThat(there.run("INCR n")).isInstanceOf(Reply.Int.class);
       others++;
@@ -153,7 +153,7 @@ class TwoBalancersTest {
     }
     one.scripts = task -> redis.loop.after(TimeUnit.MILLISECONDS.toNanos(5), task);
     here.send("HGETALL hash", "CALLS 'SELECT 0'");
-    for (int i = 0; here.session.unanswered() > 0; i++) {
+    for (int i = 0; here.session.pendingCount() > 0; i++) {
       redis.advance(Duration.ofMillis(1));
       assertThat(there.call("HSET", "hash", "field" + i % 60, value + i)).isEqualTo(integer(0));
     }

@@ -238,7 +238,7 @@ class FieldExpiryTest {
             .tracking()
             .turnOn(
                 new TrackingMode(
-                    TrackingMode.Choice.ALL_READS,
+                    TrackingMode.Scope.ALL_READS,
                     new TreeSet<>(ByteString.unsignedLexicographicalComparator()),
                     true),
                 null);

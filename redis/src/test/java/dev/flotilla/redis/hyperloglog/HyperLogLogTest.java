@@ -38,7 +38,8 @@ class HyperLogLogTest {
       while (added < size) {
         counter.add(ByteString.copyFromUtf8("visitor " + added++));
       }
-      HyperLogLogString string = new HyperLogLogString(HyperLogLogString.EMPTY.with(counter, true));
+      HyperLogLogString string =
+          new HyperLogLogString(HyperLogLogString.EMPTY.withRegisters(counter, true));
 
       assertThat(string.isSparse()).isEqualTo(size <= 1000);
       assertThat(Arrays.mismatch(string.decode().registers, counter.registers)).isNegative();

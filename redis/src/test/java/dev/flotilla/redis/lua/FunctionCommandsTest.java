@@ -156,11 +156,15 @@ class FunctionCommandsTest {
     List<ByteString> payloads =
         List.of(
             good,
-            RdbPayload.write(out -> out.u8(RdbPayload.LIBRARY).u8(63)),
+            RdbPayload.write(out -> out.u8(RdbPayload.OPCODE_FUNCTION2).u8(63)),
             RdbPayload.write(out -> out.u8(0).string(good)),
-            RdbPayload.write(out -> out.u8(RdbPayload.LIBRARY).string(good.substring(0, 20))),
+            RdbPayload.write(
+                out -> out.u8(RdbPayload.OPCODE_FUNCTION2).string(good.substring(0, 20))),
             RdbPayload.write(out ->
-                out.u8(RdbPayload.LIBRARY).string(good).u8(RdbPayload.LIBRARY).string(good)));
+                out.u8(RdbPayload.OPCODE_FUNCTION2)
+                    .string(good)
+                    .u8(RdbPayload.OPCODE_FUNCTION2)
+                    .string(good)));
 
     for (ByteString payload : payloads) {
       assertThat(ReplyText.of(redis.run(restore(payload, "FLUSH"))))

@@ -48,7 +48,7 @@ final class RecordedScriptsTest {
         scripts++;
         redis.run("DEL a h n s z");
         Reply reply = redis.run(eval(lines.get(i)));
-        String shown = show(ScriptText.of(RespEncoder.bytes(RespVersion.RESP3, reply)));
+        String shown = show(ScriptText.of(RespEncoder.encode(RespVersion.RESP3, reply)));
         if (!shown.equals(lines.get(i + 1))) {
           differences.add("\n" + lines.get(i) + "\nRedis" + lines.get(i + 1) + "\nours " + shown);
         }
@@ -110,7 +110,7 @@ final class RecordedScriptsTest {
 
   /** Returns the bytes of a reply. The answer to a PING after it marks its end. */
   private static String ask(SocketChannel redis, List<ByteString> command) throws IOException {
-    ByteString request = RespEncoder.bytes(RespVersion.RESP2, Reply.bulks(command));
+    ByteString request = RespEncoder.encode(RespVersion.RESP2, Reply.bulks(command));
     redis.write(request.concat(ByteString.copyFromUtf8("PING\r\n")).asReadOnlyByteBuffer());
     String end = "+PONG\r\n";
     String received = "";

@@ -11,7 +11,7 @@ import dev.flotilla.redis.engine.RedisFixture;
 import dev.flotilla.redis.lua.library.ScriptText;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.view.Item;
-import dev.flotilla.redis.view.KeyRights;
+import dev.flotilla.redis.view.KeyPermissions;
 import dev.flotilla.redis.view.KeyType;
 import java.time.Duration;
 import java.util.Locale;
@@ -275,8 +275,8 @@ final class ScriptCommandsTest {
     return ((Reply.Failure) reply).text().toStringUtf8();
   }
 
-  private static KeyRights only(String prefix) {
-    return new KeyRights() {
+  private static KeyPermissions only(String prefix) {
+    return new KeyPermissions() {
       @Override
       public boolean mayRead(ByteString key) {
         return key.toStringUtf8().startsWith(prefix);

@@ -217,7 +217,7 @@ class PubSubTest {
     redis.groups.holdEvents(false);
 
     assertThat(received(client)).isEmpty();
-    assertThat(client.disconnected).isEqualTo(Subscriber.Fault.MISSED_MESSAGES);
+    assertThat(client.disconnected).isEqualTo(Subscriber.DisconnectReason.MISSED_MESSAGES);
 
     Client again = subscriber("SUBSCRIBE c");
     redis.run("PUBLISH c found");
@@ -233,7 +233,7 @@ class PubSubTest {
     redis.pipeline("PUBLISH c 1", "PUBLISH c 2");
 
     assertThat(received(quick)).hasSize(2);
-    assertThat(slow.disconnected).isEqualTo(Subscriber.Fault.TOO_MUCH_UNREAD);
+    assertThat(slow.disconnected).isEqualTo(Subscriber.DisconnectReason.TOO_MUCH_UNREAD);
     assertThat(run(other.connect(), "PUBSUB NUMSUB c")).containsExactly("[c, :1]");
   }
 
@@ -321,7 +321,7 @@ class PubSubTest {
     client.rights = PrefixRights.of();
     redis.run("PUBLISH news.a y");
     assertThat(received(client)).isEmpty();
-    assertThat(client.disconnected).isEqualTo(Subscriber.Fault.RIGHT_LOST);
+    assertThat(client.disconnected).isEqualTo(Subscriber.DisconnectReason.PERMISSION_LOST);
   }
 
   @Test

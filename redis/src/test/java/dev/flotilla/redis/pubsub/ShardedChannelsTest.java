@@ -33,8 +33,8 @@ class ShardedChannelsTest {
     run(redis.connect(), "SSUBSCRIBE a");
     Runnable shareBoth =
         () -> {
-          redis.balancer().engine.census().share(true);
-          other.engine.census().share(true);
+          redis.balancer().engine.subscriberCounter().publishCounts(true);
+          other.engine.subscriberCounter().publishCounts(true);
           redis.advance(Duration.ofSeconds(1));
         };
     for (int second = 0; second < 15; second++) {
@@ -54,7 +54,7 @@ class ShardedChannelsTest {
   @Test
   void aBalancerThatIsAloneStoresNoCounts() {
     run(other.connect(), "SSUBSCRIBE a");
-    other.engine.census().share(false);
+    other.engine.subscriberCounter().publishCounts(false);
     redis.advance(Duration.ofSeconds(1));
     assertThat(redis.groups.storedKeys("redis/{subscribers}/")).isZero();
   }

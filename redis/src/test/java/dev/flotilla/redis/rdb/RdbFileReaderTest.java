@@ -112,9 +112,9 @@ class RdbFileReaderTest {
     Map<String, RecordedFiles.Found> keys =
         RecordedFiles.read(RecordedFiles.bytes("redis-8.8.rdb"), RecordedFiles.LIMITS, others::add);
 
-    assertThat(keys.get("17/array").value().problem()).contains("array");
-    assertThat(keys.get("17/ring").value().problem()).contains("array");
-    assertThat(keys.get("17/vectors").value().problem()).contains("vectorset", "module");
+    assertThat(keys.get("17/array").value().rejectionReason()).contains("array");
+    assertThat(keys.get("17/ring").value().rejectionReason()).contains("array");
+    assertThat(keys.get("17/vectors").value().rejectionReason()).contains("vectorset", "module");
     assertThat(keys.get("17/once").elements()).hasSize(1);
     assertThat(keys.get("17/returned").elements().getLast())
         .isEqualTo(
@@ -129,9 +129,11 @@ class RdbFileReaderTest {
         RecordedFiles.read(FILE, new RdbLimits(100, 100), _ -> {});
 
     assertThat(keys.keySet()).isEqualTo(RecordedFiles.read(FILE).keySet());
-    assertThat(keys.keySet().stream().filter(key -> keys.get(key).value().problem() != null))
+    assertThat(
+            keys.keySet().stream().filter(key -> keys.get(key).value().rejectionReason() != null))
         .containsExactly("0/jobs", "0/wide", "0/zeros", "17/returned");
-    assertThat(keys.get("0/jobs").value().problem()).contains("more than 2 pending entries");
+    assertThat(keys.get("0/jobs").value().rejectionReason())
+        .contains("more than 2 pending entries");
     assertThat(keys.get("0/wide").elements()).hasSize(3);
   }
 
@@ -232,7 +234,7 @@ class RdbFileReaderTest {
     RdbFileWriter file = new RdbFileWriter(out);
     try (RdbValueWriter value = new RdbValueWriter(KeyType.STREAM, limits, files)) {
       elements.forEach(value::add);
-      file.key(3, bytes("k"), 1234, value, header);
+      file.writeKey(3, bytes("k"), 1234, value, header);
     }
     file.finish();
 

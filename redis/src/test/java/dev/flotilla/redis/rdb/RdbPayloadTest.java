@@ -29,7 +29,7 @@ class RdbPayloadTest {
   @ParameterizedTest
   @ValueSource(strings = {"", "0", "-0", "007", "-128", "128", "-32769", "2147483648", "text"})
   void whatIsWrittenIsRead(String text) {
-    RdbInput body = RdbPayload.check(payload(text)).orElseThrow().body();
+    RdbInput body = RdbPayload.parse(payload(text)).orElseThrow().body();
     assertThat(body.u8()).isZero();
     assertThat(body.string(100).toStringUtf8()).isEqualTo(text);
     assertThat(body.isAtEnd()).isTrue();
@@ -41,8 +41,8 @@ class RdbPayloadTest {
     for (int i = 0; i < whole.size(); i++) {
       byte[] changed = whole.toByteArray();
       changed[i] ^= 1;
-      assertThat(RdbPayload.check(ByteString.copyFrom(changed))).isEmpty();
-      assertThat(RdbPayload.check(whole.substring(0, i))).isEmpty();
+      assertThat(RdbPayload.parse(ByteString.copyFrom(changed))).isEmpty();
+      assertThat(RdbPayload.parse(whole.substring(0, i))).isEmpty();
     }
   }
 

@@ -64,7 +64,7 @@ final class RecordedFiles {
   }
 
   static Found ofPayload(ByteString bytes) {
-    RdbPayload payload = RdbPayload.check(bytes).orElseThrow();
+    RdbPayload payload = RdbPayload.parse(bytes).orElseThrow();
     RdbInput in = payload.body();
     RdbValueReader reader = new RdbValueReader(in, payload.version(), LIMITS, NOW);
     int code = in.u8();

@@ -17,10 +17,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class RespDecoderTest {
   private static final String TOO_LARGE =
       "skips: ERR a command or MULTI may have at most 16 MiB, including overhead"
-          + InputLimits.REMEDY;
+          + InputLimits.RAISE_LIMIT_HINT;
   private static final String PING = "*1\r\n$4\r\nPING\r\n";
 
-  private final RespDecoder decoder = new RespDecoder(InputLimits.LEAST);
+  private final RespDecoder decoder = new RespDecoder(InputLimits.MINIMUM);
 
   /** Feeds pieces of the given size, and describes what the decoder finds. */
   private static List<String> decode(RespDecoder decoder, byte[] input, int pieceBytes) {
@@ -47,7 +47,7 @@ final class RespDecoderTest {
 
   private static String describe(Decoded decoded) {
     return switch (decoded) {
-      case Decoded.Words(List<ByteString> words, _) ->
+      case Decoded.Command(List<ByteString> words, _) ->
           words.stream().map(word -> word.toString(ISO_8859_1)).collect(Collectors.joining("|"));
       case Decoded.Oversized(Reply.Failure error, _, _) -> "skips: " + error.text().toStringUtf8();
       case Decoded.Malformed(Reply.Failure error) -> "closes: " + error.text().toStringUtf8();
@@ -107,7 +107,7 @@ final class RespDecoderTest {
   void theBodyOfAnHttpRequestIsNeverDecoded() {
     assertThat(decode("POST / HTTP/1.1\r\n\r\nflushall\r\n")).containsExactly("http");
     byte[] put = "PUT / HTTP/1.1\r\nhost: a\r\n\r\nflushall\r\n".getBytes(ISO_8859_1);
-    assertThat(decode(new RespDecoder(InputLimits.LEAST), put, 3))
+    assertThat(decode(new RespDecoder(InputLimits.MINIMUM), put, 3))
         .containsExactly("PUT|/|HTTP/1.1", "http");
   }
 
@@ -119,7 +119,7 @@ final class RespDecoderTest {
 
   @Test
   void anOversizedCommandIsRefusedAtOnceAndSkipped() {
-    int size = RespDecoder.MAX_WORD_BYTES + 1;
+    int size = RespDecoder.MAX_ARGUMENT_BYTES + 1;
     assertThat(decode("*3\r\n$3\r\nset\r\n$" + size + "\r\n"))
         .containsExactly(
             "skips: ERR a command may have at most 8388608 bytes in one argument, and limits.value-bytes in a value");
@@ -130,7 +130,7 @@ final class RespDecoderTest {
 
   @Test
   void soIsOneWithTooManyWords() {
-    int count = InputLimits.LEAST.maxBytes() / RespDecoder.WORD_OVERHEAD_BYTES + 1;
+    int count = InputLimits.MINIMUM.maxBytes() / RespDecoder.ARGUMENT_OVERHEAD_BYTES + 1;
     assertThat(decode("*" + count + "\r\n" + "$0\r\n\r\n".repeat(count) + PING))
         .containsExactly(TOO_LARGE, "PING");
   }
@@ -140,7 +140,7 @@ final class RespDecoderTest {
     String restore = "*4\r\n$7\r\nRESTORE\r\n$1\r\nk\r\n$1\r\n0\r\n$" + (9 << 20) + "\r\n";
     assertThat(decode(restore)).isEmpty();
     assertThat(decode("x".repeat(9 << 20) + "\r\n")).hasSize(1);
-    decoder.setKeptBytes(7 << 20);
+    decoder.setRetainedBytes(7 << 20);
     assertThat(decode(restore)).containsExactly(TOO_LARGE);
   }
 
@@ -160,7 +160,7 @@ final class RespDecoderTest {
     decoder.setAuthenticated(false);
     assertThat(decode("*2\r\n$4\r\nauth\r\n$16385\r\n"))
         .containsExactly("closes: ERR Protocol error: unauthenticated bulk length");
-    RespDecoder other = new RespDecoder(InputLimits.LEAST);
+    RespDecoder other = new RespDecoder(InputLimits.MINIMUM);
     other.setAuthenticated(false);
     assertThat(decode(other, "*11\r\n".getBytes(ISO_8859_1), 1))
         .containsExactly("closes: ERR Protocol error: unauthenticated multibulk length");
@@ -176,9 +176,9 @@ final class RespDecoderTest {
         random.nextBytes(word);
         words.add(ByteString.copyFrom(word));
       }
-      byte[] bytes = RespEncoder.bytes(RespVersion.RESP2, Reply.bulks(words)).toByteArray();
+      byte[] bytes = RespEncoder.encode(RespVersion.RESP2, Reply.bulks(words)).toByteArray();
       assertThat(decode(decoder, bytes, 1 + random.nextInt(100)))
-          .containsExactly(describe(new Decoded.Words(words, 0)));
+          .containsExactly(describe(new Decoded.Command(words, 0)));
     }
   }
 
@@ -194,9 +194,10 @@ final class RespDecoderTest {
             "GET / HTTP/1.1\r\nHost: a\r\n\r\n")
         .inputs(5_000)
         .run(input -> {
-          List<String> whole = decode(new RespDecoder(InputLimits.LEAST), input, Integer.MAX_VALUE);
-          assertThat(decode(new RespDecoder(InputLimits.LEAST), input, 1)).isEqualTo(whole);
-          assertThat(decode(new RespDecoder(InputLimits.LEAST), input, 7)).isEqualTo(whole);
+          List<String> whole =
+              decode(new RespDecoder(InputLimits.MINIMUM), input, Integer.MAX_VALUE);
+          assertThat(decode(new RespDecoder(InputLimits.MINIMUM), input, 1)).isEqualTo(whole);
+          assertThat(decode(new RespDecoder(InputLimits.MINIMUM), input, 7)).isEqualTo(whole);
         });
   }
 }

@@ -16,9 +16,9 @@ final class RespEncoderTest {
   private static final ByteString DIGITS = ByteString.copyFromUtf8("123");
 
   private static void assertEncoded(Reply reply, String resp2, String resp3) {
-    assertThat(RespEncoder.bytes(RESP2, reply).toStringUtf8().replace("\r\n", "~"))
+    assertThat(RespEncoder.encode(RESP2, reply).toStringUtf8().replace("\r\n", "~"))
         .isEqualTo(resp2);
-    assertThat(RespEncoder.bytes(RESP3, reply).toStringUtf8().replace("\r\n", "~"))
+    assertThat(RespEncoder.encode(RESP3, reply).toStringUtf8().replace("\r\n", "~"))
         .isEqualTo(resp3);
   }
 
@@ -116,13 +116,13 @@ final class RespEncoderTest {
       for (int i = 0; i < 3; i++) {
         RespVersion version = random.nextBoolean() ? RESP2 : RESP3;
         Reply reply = any(random, 3);
-        ByteString whole = RespEncoder.bytes(version, reply);
+        ByteString whole = RespEncoder.encode(version, reply);
         assertThat(encoder.add(version, reply)).isGreaterThanOrEqualTo(whole.size());
         expected = expected.concat(whole);
       }
       ByteString sent = ByteString.EMPTY;
       while (!encoder.isEmpty()) {
-        ByteBuffer chunk = ByteBuffer.allocate(RespEncoder.MIN_ROOM_BYTES + random.nextInt(40));
+        ByteBuffer chunk = ByteBuffer.allocate(RespEncoder.MIN_FREE_BYTES + random.nextInt(40));
         encoder.fill(chunk);
         assertThat(chunk.position()).isPositive();
         sent = sent.concat(ByteString.copyFrom(chunk.flip()));

@@ -20,7 +20,7 @@ class MemoryLendingTest {
 
   @BeforeEach
   void borrow() {
-    memory.onDemand(cache::trim);
+    memory.setReclaimAction(cache::trim);
     fill();
   }
 
@@ -36,12 +36,12 @@ class MemoryLendingTest {
 
   @Test
   void aLargeJobTakesTheMemoryBackUntilItEnds() {
-    memory.setJobRuns(true);
+    memory.setJobRunning(true);
     assertFullAt(OWN_BYTES);
     fill();
     assertFullAt(OWN_BYTES);
 
-    memory.setJobRuns(false);
+    memory.setJobRunning(false);
     fill();
     assertFullAt(OWN_BYTES + LENT_BYTES);
   }

@@ -58,7 +58,7 @@ class ConsumerGroupsTest {
   }
 
   private static int entries(Reply ofOneStream) {
-    Reply streams = Reply.in(RespVersion.RESP2, ofOneStream);
+    Reply streams = Reply.forVersion(RespVersion.RESP2, ofOneStream);
     return items(items(items(streams).getFirst()).getLast()).size();
   }
 
@@ -103,7 +103,7 @@ class ConsumerGroupsTest {
   }
 
   private String resp3(String line) {
-    return RespEncoder.bytes(RespVersion.RESP3, redis.run(line))
+    return RespEncoder.encode(RespVersion.RESP3, redis.run(line))
         .toStringUtf8()
         .replace("\r\n", " ");
   }

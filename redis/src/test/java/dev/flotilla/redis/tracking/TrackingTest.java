@@ -43,7 +43,7 @@ class TrackingTest {
   private static final String FORGET_ALL = "[invalidate, nil]";
 
   private RedisFixture.Client track(
-      RedisFixture.Client client, TrackingMode.Choice choice, boolean noLoop, String... prefixes) {
+      RedisFixture.Client client, TrackingMode.Scope choice, boolean noLoop, String... prefixes) {
     NavigableSet<ByteString> sorted = new TreeSet<>(ByteString.unsignedLexicographicalComparator());
     Stream.of(prefixes).map(ByteString::copyFromUtf8).forEach(sorted::add);
     client.version = RespVersion.RESP3;
@@ -53,7 +53,7 @@ class TrackingTest {
   }
 
   private RedisFixture.Client tracker() {
-    return track(other.connect(), TrackingMode.Choice.ALL_READS, false);
+    return track(other.connect(), TrackingMode.Scope.ALL_READS, false);
   }
 
   @Test
@@ -128,8 +128,8 @@ class TrackingTest {
   @Test
   void noCopyOutlivesItsValue() {
     Random random = new Random(1);
-    for (TrackingMode.Choice choice :
-        List.of(TrackingMode.Choice.ALL_READS, TrackingMode.Choice.BROADCAST)) {
+    for (TrackingMode.Scope choice :
+        List.of(TrackingMode.Scope.ALL_READS, TrackingMode.Scope.BROADCAST)) {
       RedisFixture.Client client = track(other.connectForStaleReads(), choice, false, "");
       RedisFixture.Client writer = redis.connect();
       for (int i = 0; i < 150; i++) {
@@ -167,10 +167,10 @@ class TrackingTest {
 
   @Test
   void aChoiceCoversTheNextCommandOrMulti() {
-    RedisFixture.Client in = track(other.connect(), TrackingMode.Choice.OPT_IN, false);
-    RedisFixture.Client out = track(other.connect(), TrackingMode.Choice.OPT_OUT, false);
+    RedisFixture.Client in = track(other.connect(), TrackingMode.Scope.OPT_IN, false);
+    RedisFixture.Client out = track(other.connect(), TrackingMode.Scope.OPT_OUT, false);
     for (RedisFixture.Client client : List.of(in, out)) {
-      client.session.tracking().chooseNext();
+      client.session.tracking().setCachingOverride();
       client.pipeline("MULTI", "GET chosen", "EXEC", "GET usual");
     }
     redis.run("MSET chosen 1 usual 1");
@@ -180,7 +180,7 @@ class TrackingTest {
 
   @Test
   void noLoopHidesOnlyChangesThatAreAllItsOwn() {
-    RedisFixture.Client client = track(other.connect(), TrackingMode.Choice.BROADCAST, true, "a:");
+    RedisFixture.Client client = track(other.connect(), TrackingMode.Scope.BROADCAST, true, "a:");
     assertThat(run(client, "MSET a:1 1 a:2 2 b 3")).containsExactly("+OK");
     assertThat(received(client)).isEmpty();
     redis.run("MSET a:1 2 b 4");
@@ -193,7 +193,7 @@ class TrackingTest {
 
   @Test
   void aNameIsToldOnlyToThoseWhoMayReadIt() {
-    RedisFixture.Client all = track(other.connect(), TrackingMode.Choice.BROADCAST, false, "");
+    RedisFixture.Client all = track(other.connect(), TrackingMode.Scope.BROADCAST, false, "");
     RedisFixture.Client reader = tracker();
     reader.run("GET secret");
     all.rights = PrefixRights.of("redis/0/open");
@@ -216,7 +216,7 @@ class TrackingTest {
 
   @Test
   void aLateWatchIsToldApartFromOneThatHasLostChanges() {
-    track(other.connect(), TrackingMode.Choice.BROADCAST, false, "");
+    track(other.connect(), TrackingMode.Scope.BROADCAST, false, "");
     TrackedKeys tracked = other.engine.trackedKeys();
     redis.groups.holdEvents(true);
     redis.run("SET k 1");
@@ -255,7 +255,7 @@ class TrackingTest {
   @Test
   void allIsForgottenWhenTheWatchBeginsAfterTheClientWasAnswered() {
     redis.groups.set(1, MemoryGroups.Trouble.DOWN);
-    RedisFixture.Client client = track(other.connect(), TrackingMode.Choice.BROADCAST, false, "");
+    RedisFixture.Client client = track(other.connect(), TrackingMode.Scope.BROADCAST, false, "");
     redis.groups.set(1, MemoryGroups.Trouble.NONE);
     redis.groups.put(1, redis.groups.keyIn(1, "k"), "unheard");
     redis.advance(Duration.ofSeconds(10));
@@ -266,7 +266,7 @@ class TrackingTest {
   @ValueSource(strings = {"GET k", "EVAL_RO \"return redis.call('GET', 'k')\" 0"})
   void aChangeThatTheReadHasSeenIsNotTold(String read) {
     RedisFixture.Client client = tracker();
-    RedisFixture.Client marking = track(redis.connect(), TrackingMode.Choice.ALL_READS, true);
+    RedisFixture.Client marking = track(redis.connect(), TrackingMode.Scope.ALL_READS, true);
     for (RedisFixture.Client writer : List.of(redis.connect(), marking)) {
       for (boolean arrivesDuringTheRead : List.of(false, true)) {
         redis.groups.holdEvents(true);

@@ -8,7 +8,7 @@ import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.KeyView;
 import dev.flotilla.redis.view.StaleRead;
-import dev.flotilla.redis.view.TreeForm;
+import dev.flotilla.redis.view.TreeSchema;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
@@ -80,10 +80,10 @@ final class MemoryView implements KeyView {
     RootRecord root = RootRecord.decode(item.type(), item.value());
     Map<Long, ByteString> left = new HashMap<>(parts);
     int height = 0;
-    for (int slot = 0; slot < root.tops.length; slot++) {
-      Page top = root.tops[slot];
+    for (int slot = 0; slot < root.rootPages.length; slot++) {
+      Page top = root.rootPages[slot];
       audit(root, item.type().trees().get(slot), top, left, sizes);
-      assertThat(top.elements()).isEqualTo(root.tops[0].elements());
+      assertThat(top.elements()).isEqualTo(root.rootPages[0].elements());
       height = Math.max(height, top.height);
     }
     assertThat(left.keySet()).as("parts that no page names").isEmpty();
@@ -91,17 +91,17 @@ final class MemoryView implements KeyView {
   }
 
   private void audit(
-      RootRecord root, TreeForm form, Page parent, Map<Long, ByteString> left, PageSizes sizes) {
+      RootRecord root, TreeSchema form, Page parent, Map<Long, ByteString> left, PageSizes sizes) {
     for (int i = 0; !parent.isLeaf() && i < parent.count(); i++) {
       long number = parent.childNumber(i);
       ByteString part = left.remove(number);
       check(part != null, "is lost or named twice", number);
       check(PageCache.hasStamp(part, parent.childStamp(i)), "has another stamp", number);
-      check(!root.numbers.isFree(number), "counts as free", number);
-      Page child = Page.ofPart(form, number, parent.childStamp(i), part, PageBytes.NONE);
+      check(!root.partNumbers.isFree(number), "counts as free", number);
+      Page child = Page.ofPart(form, number, parent.childStamp(i), part, PageBytes.EMPTY);
       check(child.elements() == parent.childElements(i), "has another count", number);
       check(child.leafBytes() == parent.childBytes(i), "has other bytes", number);
-      check(!PageSplit.isDue(child, sizes), "is too large", number);
+      check(!PageSplit.needsSplit(child, sizes), "is too large", number);
       audit(root, form, child, left, sizes);
     }
   }

@@ -124,17 +124,17 @@ class PageFormatTest {
   void pagesThatShareTheirChildrenAreNotWalkedForEver() {
     TreeFixture<TreeList> list = TreeFixture.list(1, TINY);
     Page page = new Page(0);
-    page.insert(0, PageBytes.NONE, text("a"));
+    page.insert(0, PageBytes.EMPTY, text("a"));
     RootRecord root = new RootRecord(KeyType.LIST);
     for (int height = 1; height <= 36; height++) {
-      page.number = root.numbers.take();
+      page.number = root.partNumbers.allocate();
       list.view.parts.put(page.number, page.toPart());
       Page parent = new Page(height);
-      parent.insertChild(0, PageBytes.NONE, page);
-      parent.insertChild(1, PageBytes.NONE, page);
+      parent.insertChild(0, PageBytes.EMPTY, page);
+      parent.insertChild(1, PageBytes.EMPTY, page);
       page = parent;
     }
-    root.tops[0] = page;
+    root.rootPages[0] = page;
     list.view.item = new Item(KeyType.LIST, root.encode(), 0);
     assertThatThrownBy(() ->
             list.change(tree -> tree.find(ByteString.EMPTY, 0, tree.size(), false, _ -> true)))

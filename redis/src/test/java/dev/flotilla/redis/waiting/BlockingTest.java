@@ -376,7 +376,7 @@ class BlockingTest {
               .get(worker % 2)
               .connect()
               .send("LPUSH " + queues.get(random.nextInt(3)) + " " + pushed.getLast());
-        } else if (pool.get(worker).session.unanswered() == 0) {
+        } else if (pool.get(worker).session.pendingCount() == 0) {
           String keys =
               queues.get(worker % 3) + (worker < 5 ? " " + queues.get((worker + 1) % 3) : "");
           pool.get(worker).send("BRPOP " + keys + (random.nextBoolean() ? " 0" : " 0.001"));

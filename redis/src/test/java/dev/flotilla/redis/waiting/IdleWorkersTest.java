@@ -139,7 +139,7 @@ class IdleWorkersTest {
       }
       for (Client worker : workers) {
         taken += worker.take().size();
-        if (worker.session.unanswered() == 0) {
+        if (worker.session.pendingCount() == 0) {
           worker.send(
               "BRPOP "
                   + random.ints(5, 0, 40).mapToObj(i -> "q" + i + " ").collect(Collectors.joining())

@@ -1,6 +1,6 @@
 package dev.flotilla.server.backup;
 
-import static dev.flotilla.server.backup.GrpcAnswers.answer;
+import static dev.flotilla.server.backup.GrpcResponses.respond;
 
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.proto.level.Levels;
@@ -49,11 +49,11 @@ final class BackupSourceService extends BackupSourceGrpc.BackupSourceImplBase {
 
   private final NodeHandler node;
   private final PinnedCheckpoints checkpoints;
-  private final Executor files;
-  private final PacedReads reads;
+  private final Executor fileExecutor;
+  private final ThrottledReads reads;
   private final Supplier<Optional<ClusterState>> state;
-  private final Supplier<Optional<MetaBackups>> meta;
-  private final Semaphore calls = new Semaphore(MAX_CALLS);
+  private final Supplier<Optional<MetaBackups>> metaBackups;
+  private final Semaphore callPermits = new Semaphore(MAX_CALLS);
 
   /**
    * The pairs of connection and recurring operation that have already been audited. Guarded by its
@@ -64,31 +64,31 @@ final class BackupSourceService extends BackupSourceGrpc.BackupSourceImplBase {
   BackupSourceService(
       NodeHandler node,
       PinnedCheckpoints checkpoints,
-      Executor files,
-      PacedReads reads,
+      Executor fileExecutor,
+      ThrottledReads reads,
       Supplier<Optional<ClusterState>> state,
-      Supplier<Optional<MetaBackups>> meta) {
+      Supplier<Optional<MetaBackups>> metaBackups) {
     this.node = node;
     this.checkpoints = checkpoints;
-    this.files = files;
+    this.fileExecutor = fileExecutor;
     this.reads = reads;
     this.state = state;
-    this.meta = meta;
+    this.metaBackups = metaBackups;
   }
 
   @Override
   public void takeCut(TakeCutRequest request, StreamObserver<Cut> reply) {
     auditOnce("take cuts for a backup");
-    answer(reply, () -> meta().cut(state()));
+    respond(reply, () -> requireMetaBackups().takeCut(requireState()));
   }
 
   @Override
   public void readLog(ReadLogRequest request, StreamObserver<LogPage> reply) {
     auditOnce("read the log for a backup");
-    limited(
+    runLimited(
         reply,
         () -> {
-          var _ = state();
+          var _ = requireState();
           // Switch threads, so that the node's Raft loop does not spend time encoding the page.
           return node.backup()
               .readLog(request)
@@ -104,10 +104,10 @@ final class BackupSourceService extends BackupSourceGrpc.BackupSourceImplBase {
   public void openCheckpoint(
       OpenCheckpointRequest request, StreamObserver<OpenedCheckpoint> reply) {
     String caller = NodeServer.caller();
-    limited(
+    runLimited(
         reply,
         () ->
-            startOnFiles(() -> checkpoints.open(request))
+            startOnFileThread(() -> checkpoints.open(request))
                 .thenApply(opened -> {
                   node.audit(
                       caller,
@@ -119,37 +119,39 @@ final class BackupSourceService extends BackupSourceGrpc.BackupSourceImplBase {
 
   @Override
   public void digestCheckpoint(FileRange range, StreamObserver<FileDigest> reply) {
-    limited(
+    runLimited(
         reply,
-        () -> paced(0, () -> FileDigest.newBuilder().setSha256(checkpoints.sha256(range)).build()));
+        () ->
+            readThrottled(
+                0, () -> FileDigest.newBuilder().setSha256(checkpoints.sha256(range)).build()));
   }
 
   @Override
   public void readCheckpoint(FileRange range, StreamObserver<FileBytes> reply) {
-    limited(
+    runLimited(
         reply,
         () ->
-            paced(
+            readThrottled(
                 range.getLength(),
                 () -> FileBytes.newBuilder().setData(checkpoints.read(range)).build()));
   }
 
   @Override
   public void keepCheckpoint(CheckpointId id, StreamObserver<CheckpointId> reply) {
-    answer(
+    respond(
         reply,
         () -> {
-          checkpoints.keep(id.getId());
+          checkpoints.keepAlive(id.getId());
           return CompletableFuture.completedFuture(id);
         });
   }
 
   @Override
   public void closeCheckpoint(CheckpointId id, StreamObserver<CheckpointId> reply) {
-    limited(
+    runLimited(
         reply,
         () ->
-            onFiles(() -> {
+            supplyOnFileThread(() -> {
               checkpoints.close(id.getId());
               return id;
             }));
@@ -157,36 +159,36 @@ final class BackupSourceService extends BackupSourceGrpc.BackupSourceImplBase {
 
   @Override
   public void readRecord(ReadRecordRequest request, StreamObserver<RecordReply> reply) {
-    answer(reply, () -> meta().read());
+    respond(reply, () -> requireMetaBackups().read());
   }
 
   @Override
   public void updateRecord(UpdateRecordRequest request, StreamObserver<RecordReply> reply) {
     String caller = NodeServer.caller();
-    answer(
+    respond(
         reply,
         () ->
-            meta()
-                .update(request, state().level())
+            requireMetaBackups()
+                .update(request, requireState().level())
                 .whenComplete((_, failure) -> {
-                  Status status = failure == null ? Status.OK : GrpcAnswers.statusOf(failure);
+                  Status status = failure == null ? Status.OK : GrpcResponses.statusOf(failure);
                   boolean renewed =
                       status.isOk() && request.getStep() == UpdateRecordRequest.Step.STEP_RENEW;
-                  if (!renewed && isDecision(status)) {
+                  if (!renewed && isDefinitive(status)) {
                     node.audit(
                         caller,
-                        leaseCommand(request),
+                        describeLeaseStep(request),
                         status.isOk() ? "done" : String.valueOf(status.getDescription()));
                   }
                 }));
   }
 
-  private static boolean isDecision(Status status) {
+  private static boolean isDefinitive(Status status) {
     return status.getCode() != Status.Code.UNAVAILABLE
         && status.getCode() != Status.Code.INVALID_ARGUMENT;
   }
 
-  private static String leaseCommand(UpdateRecordRequest request) {
+  private static String describeLeaseStep(UpdateRecordRequest request) {
     if (request.getStep() == UpdateRecordRequest.Step.STEP_RETIRE) {
       return "retire the backup target " + request.getTarget();
     }
@@ -199,7 +201,7 @@ final class BackupSourceService extends BackupSourceGrpc.BackupSourceImplBase {
     return verb + " the lease for backups to " + request.getTarget();
   }
 
-  private ClusterState state() {
+  private ClusterState requireState() {
     ClusterState known =
         state.get().orElseThrow(() -> unavailable("the cluster is not initialised yet"));
     if (known.level() < Levels.V0_3) {
@@ -212,40 +214,41 @@ final class BackupSourceService extends BackupSourceGrpc.BackupSourceImplBase {
     return known;
   }
 
-  private MetaBackups meta() {
-    var _ = state();
-    return meta.get().orElseThrow(() -> unavailable("the node is starting"));
+  private MetaBackups requireMetaBackups() {
+    var _ = requireState();
+    return metaBackups.get().orElseThrow(() -> unavailable("the node is starting"));
   }
 
-  private static RuntimeException unavailable(String why) {
-    return Status.UNAVAILABLE.withDescription(why).asRuntimeException();
+  private static RuntimeException unavailable(String reason) {
+    return Status.UNAVAILABLE.withDescription(reason).asRuntimeException();
   }
 
-  private <T> CompletableFuture<T> paced(long sentBytes, Callable<T> work) {
-    return startOnFiles(() -> reads.read(sentBytes, work));
+  private <T> CompletableFuture<T> readThrottled(long sentBytes, Callable<T> work) {
+    return startOnFileThread(() -> reads.read(sentBytes, work));
   }
 
-  private <T> CompletableFuture<T> onFiles(Callable<T> work) {
-    return startOnFiles(() -> CompletableFuture.completedFuture(work.call()));
+  private <T> CompletableFuture<T> supplyOnFileThread(Callable<T> work) {
+    return startOnFileThread(() -> CompletableFuture.completedFuture(work.call()));
   }
 
-  private <T> CompletableFuture<T> startOnFiles(Callable<CompletableFuture<T>> work) {
-    return CompletableFuture.completedFuture(work).thenComposeAsync(GrpcAnswers::started, files);
+  private <T> CompletableFuture<T> startOnFileThread(Callable<CompletableFuture<T>> work) {
+    return CompletableFuture.completedFuture(work)
+        .thenComposeAsync(GrpcResponses::start, fileExecutor);
   }
 
   /**
    * Runs a call within the concurrency limit. The call counts until its work is done and its
    * response is sent or dropped.
    */
-  private <T> void limited(StreamObserver<T> reply, Callable<CompletableFuture<T>> work) {
-    if (!calls.tryAcquire()) {
+  private <T> void runLimited(StreamObserver<T> reply, Callable<CompletableFuture<T>> work) {
+    if (!callPermits.tryAcquire()) {
       reply.onError(unavailable("the node serves " + MAX_CALLS + " calls of backups already"));
       return;
     }
     CompletableFuture<Boolean> ended = new CompletableFuture<>();
-    CompletableFuture<T> result = GrpcAnswers.started(work);
-    answer(reply, result, () -> ended.complete(true));
-    var _ = CompletableFuture.allOf(result, ended).whenComplete((_, _) -> calls.release());
+    CompletableFuture<T> result = GrpcResponses.start(work);
+    respond(reply, result, () -> ended.complete(true));
+    var _ = CompletableFuture.allOf(result, ended).whenComplete((_, _) -> callPermits.release());
   }
 
   /**

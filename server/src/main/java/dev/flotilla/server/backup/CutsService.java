@@ -22,11 +22,11 @@ final class CutsService extends CutsGrpc.CutsImplBase {
 
   @Override
   public void hold(HoldRequest request, StreamObserver<HoldReply> reply) {
-    GrpcAnswers.answer(reply, () -> node.hold(request));
+    GrpcResponses.respond(reply, () -> node.hold(request));
   }
 
   @Override
   public void release(ReleaseRequest request, StreamObserver<ReleaseReply> reply) {
-    GrpcAnswers.answer(reply, () -> node.release(request));
+    GrpcResponses.respond(reply, () -> node.release(request));
   }
 }

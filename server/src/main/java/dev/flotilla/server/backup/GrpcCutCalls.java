@@ -26,10 +26,10 @@ import java.util.function.BiConsumer;
  * connections keep these calls from queuing behind other traffic.
  */
 final class GrpcCutCalls implements CutCalls, AutoCloseable {
-  private static final Duration HOLD = Duration.ofSeconds(2);
+  private static final Duration HOLD_TIMEOUT = Duration.ofSeconds(2);
 
   /** The timeout of a release call, which is longer than a leader waits for its quorum. */
-  private static final Duration RELEASE = Duration.ofSeconds(4);
+  private static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(4);
 
   private final Network network;
 
@@ -44,13 +44,13 @@ final class GrpcCutCalls implements CutCalls, AutoCloseable {
   @Override
   public CompletableFuture<Optional<HoldReply>> hold(
       int node, String address, HoldRequest request) {
-    return call(address, HOLD, (stub, reply) -> stub.hold(request, reply));
+    return call(address, HOLD_TIMEOUT, (stub, reply) -> stub.hold(request, reply));
   }
 
   @Override
   public CompletableFuture<Optional<ReleaseReply>> release(
       int node, String address, ReleaseRequest request) {
-    return call(address, RELEASE, (stub, reply) -> stub.release(request, reply));
+    return call(address, RELEASE_TIMEOUT, (stub, reply) -> stub.release(request, reply));
   }
 
   private <T> CompletableFuture<Optional<T>> call(
@@ -59,7 +59,7 @@ final class GrpcCutCalls implements CutCalls, AutoCloseable {
     if (channel.isEmpty()) {
       return CompletableFuture.completedFuture(Optional.empty());
     }
-    CompletableFuture<Optional<T>> answer = new CompletableFuture<>();
+    CompletableFuture<Optional<T>> response = new CompletableFuture<>();
     // Reconnect immediately instead of after gRPC's exponential backoff.
     channel.get().resetConnectBackoff();
     method.accept(
@@ -67,7 +67,7 @@ final class GrpcCutCalls implements CutCalls, AutoCloseable {
         new StreamObserver<>() {
           @Override
           public void onNext(T value) {
-            answer.complete(Optional.of(value));
+            response.complete(Optional.of(value));
           }
 
           @Override
@@ -77,10 +77,10 @@ final class GrpcCutCalls implements CutCalls, AutoCloseable {
 
           @Override
           public void onCompleted() {
-            answer.complete(Optional.empty());
+            response.complete(Optional.empty());
           }
         });
-    return answer;
+    return response;
   }
 
   private synchronized Optional<ManagedChannel> channel(String address) {

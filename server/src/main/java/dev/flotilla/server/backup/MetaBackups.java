@@ -52,10 +52,10 @@ final class MetaBackups implements AutoCloseable {
     this.meta = meta;
     this.environment = environment;
     this.calls = new GrpcCutCalls(network);
-    this.coordinator = new CutCoordinator(metaGroup, calls, StateStore.in(meta), environment);
+    this.coordinator = new CutCoordinator(metaGroup, calls, StateStore.backedBy(meta), environment);
   }
 
-  CompletableFuture<Cut> cut(ClusterState state) {
+  CompletableFuture<Cut> takeCut(ClusterState state) {
     calls.retainOnly(state.addresses().values());
     return leaderTime()
         .thenCompose(_ -> coordinator.take(state))
@@ -115,14 +115,16 @@ final class MetaBackups implements AutoCloseable {
    * down, a single slow clock would make the time appear ahead, so the amount is capped by what
    * this node's clock confirms.
    */
-  private static BackupRecords.Moment moment(BackupHandler.GroupTime time, int level) {
+  private static BackupRecords.UpdateContext moment(BackupHandler.GroupTime time, int level) {
     long aheadMillis =
         Math.clamp(time.millis() - System.currentTimeMillis(), 0, time.aheadMillis());
-    return new BackupRecords.Moment(time.millis(), aheadMillis, level);
+    return new BackupRecords.UpdateContext(time.millis(), aheadMillis, level);
   }
 
   private CompletableFuture<Optional<RecordReply>> write(
-      UpdateRecordRequest request, Optional<MetaCopy.Entry> stored, BackupRecords.Moment moment) {
+      UpdateRecordRequest request,
+      Optional<MetaCopy.Entry> stored,
+      BackupRecords.UpdateContext moment) {
     BackupRecord next;
     try {
       next =

@@ -32,22 +32,22 @@ public final class NodeBackups implements AutoCloseable {
   private static final int RESERVE_FACTOR = 2;
 
   private static final int FILE_THREADS = 2;
-  private static final Duration EXPIRE_EVERY = Duration.ofSeconds(2);
+  private static final Duration EXPIRY_INTERVAL = Duration.ofSeconds(2);
 
   private final NodeHandler node;
   private final PinnedCheckpoints checkpoints;
-  private final BackupSourceService source;
+  private final BackupSourceService sourceService;
 
   /**
    * The executor for file I/O, whose queue is bounded by the service's limit on concurrent calls.
    * Its threads are never interrupted, because an interrupt closes a file channel (H38 in
    * docs/internals/hazards.md).
    */
-  private final ScheduledThreadPoolExecutor files =
+  private final ScheduledThreadPoolExecutor fileExecutor =
       new ScheduledThreadPoolExecutor(
           FILE_THREADS, Thread.ofPlatform().daemon().name("backup-files-", 0).factory());
 
-  private volatile Optional<MetaBackups> meta = Optional.empty();
+  private volatile Optional<MetaBackups> metaBackups = Optional.empty();
 
   /**
    * Creates the components.
@@ -63,23 +63,24 @@ public final class NodeBackups implements AutoCloseable {
       throws IOException {
     this.node = node;
     checkpoints =
-        new PinnedCheckpoints(node.backup(), env, RESERVE_FACTOR * diskReserveBytes, files);
-    PacedReads reads = new PacedReads(env.clock()::nanoTime, budget, this::after);
-    source = new BackupSourceService(node, checkpoints, files, reads, state, () -> meta);
+        new PinnedCheckpoints(node.backup(), env, RESERVE_FACTOR * diskReserveBytes, fileExecutor);
+    ThrottledReads reads = new ThrottledReads(env.clock()::nanoTime, budget, this::schedule);
+    sourceService =
+        new BackupSourceService(node, checkpoints, fileExecutor, reads, state, () -> metaBackups);
     Tasks.PROCESS
         .named("expire-checkpoints")
-        .repeat(files, EXPIRE_EVERY, EXPIRE_EVERY, checkpoints::expire);
+        .repeat(fileExecutor, EXPIRY_INTERVAL, EXPIRY_INTERVAL, checkpoints::expire);
   }
 
-  private void after(long nanos, Runnable task) {
-    var _ = files.schedule(task, nanos, TimeUnit.NANOSECONDS);
+  private void schedule(long nanos, Runnable task) {
+    var _ = fileExecutor.schedule(task, nanos, TimeUnit.NANOSECONDS);
   }
 
-  public BindableService source() {
-    return source;
+  public BindableService sourceService() {
+    return sourceService;
   }
 
-  public BindableService cuts() {
+  public BindableService cutsService() {
     return new CutsService(node.backup());
   }
 
@@ -91,10 +92,10 @@ public final class NodeBackups implements AutoCloseable {
       int metaGroup, MetaStore store, RouterEnvironment environment, Network network) {
     MetaBackups connected = new MetaBackups(node.backup(), metaGroup, store, environment, network);
     MetaFollower follower =
-        store.follow(BackupRecords.KEY, new RecordFollower(node.backup(), metaGroup));
-    meta = Optional.of(connected);
+        store.follow(BackupRecords.KEY, new BackupRecordListener(node.backup(), metaGroup));
+    metaBackups = Optional.of(connected);
     return () -> {
-      meta = Optional.empty();
+      metaBackups = Optional.empty();
       follower.close();
       connected.close();
     };
@@ -102,6 +103,6 @@ public final class NodeBackups implements AutoCloseable {
 
   @Override
   public void close() {
-    files.shutdown();
+    fileExecutor.shutdown();
   }
 }

@@ -1,6 +1,6 @@
 package dev.flotilla.server.backup;
 
-import static dev.flotilla.server.backup.GrpcAnswers.answer;
+import static dev.flotilla.server.backup.GrpcResponses.respond;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.flotilla.control.state.ClusterState;
@@ -62,18 +62,18 @@ public final class RecoveryService extends RecoveryGrpc.RecoveryImplBase impleme
   private final RaftNode node;
   private final ReplicaCopies copies;
   private final Supplier<Optional<ClusterState>> state;
-  private final Semaphore calls = new Semaphore(MAX_CALLS);
+  private final Semaphore callPermits = new Semaphore(MAX_CALLS);
 
   /**
    * The executor for file I/O, whose thread starts with the first call. The thread is never
    * interrupted, because an interrupt closes a file channel (H38 in docs/internals/hazards.md).
    */
-  private final ScheduledThreadPoolExecutor files =
+  private final ScheduledThreadPoolExecutor fileExecutor =
       new ScheduledThreadPoolExecutor(1, Thread.ofPlatform().daemon().name("recovery").factory());
 
   private final PeriodicTask expiry = Tasks.PROCESS.named("expire-copies");
 
-  private volatile long usedNanos;
+  private volatile long lastUsedNanos;
 
   /** Creates the service, and deletes any temporary copies left from before the node's restart. */
   public RecoveryService(RaftNode node, Disk disk, Supplier<Optional<ClusterState>> state)
@@ -81,16 +81,16 @@ public final class RecoveryService extends RecoveryGrpc.RecoveryImplBase impleme
     this.node = node;
     this.copies = new ReplicaCopies(disk);
     this.state = state;
-    files.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+    fileExecutor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     copies.dropAll();
   }
 
   @Override
   public void inspect(InspectRequest request, StreamObserver<Inspection> reply) {
-    onFiles(
+    runOnFileThread(
         reply,
         () -> {
-          Inspection.Builder inspection = Inspection.newBuilder().addAllKept(copies.kept());
+          Inspection.Builder inspection = Inspection.newBuilder().addAllKept(copies.listKept());
           state.get().ifPresent(known -> inspection.setLayout(known.copy().toProto()));
           return inspection.build();
         });
@@ -102,26 +102,26 @@ public final class RecoveryService extends RecoveryGrpc.RecoveryImplBase impleme
         Request.newBuilder()
             .setGroup(request.getGroup())
             .setQuery(MoveQuery.newBuilder().setReport(Report.newBuilder()).build().toByteString());
-    CompletableFuture<Reply> answered = new CompletableFuture<>();
+    CompletableFuture<Reply> response = new CompletableFuture<>();
     ClientChannel channel =
         new ClientChannel() {
           @Override
           public void reply(Reply answer) {
-            answered.complete(answer);
+            response.complete(answer);
           }
 
           @Override
           public void flush() {}
         };
-    limited(
+    runLimited(
         reply,
         () -> {
           node.handler().submitOwn(channel, RequestBatch.newBuilder().addRequests(query).build());
-          return answered.thenApplyAsync(RecoveryService::reportIn, files);
+          return response.thenApplyAsync(RecoveryService::parseSlotReport, fileExecutor);
         });
   }
 
-  private static SlotReport reportIn(Reply reply) {
+  private static SlotReport parseSlotReport(Reply reply) {
     if (reply.getOutcome() != Outcome.OUTCOME_APPLIED) {
       throw new IllegalStateException(reply.getMessage());
     }
@@ -139,7 +139,7 @@ public final class RecoveryService extends RecoveryGrpc.RecoveryImplBase impleme
   @Override
   public void copyReplica(CopyReplicaRequest request, StreamObserver<ReplicaCopy> reply) {
     String caller = NodeServer.caller();
-    limited(
+    runLimited(
         reply,
         () ->
             node.copyReplica(request.getGroup(), request.getStateOnly())
@@ -147,17 +147,17 @@ public final class RecoveryService extends RecoveryGrpc.RecoveryImplBase impleme
                     copy -> {
                       node.handler()
                           .audit(caller, "copy its replica of group " + copy.getGroup(), "done");
-                      usedNanos = System.nanoTime();
-                      expireLater();
+                      lastUsedNanos = System.nanoTime();
+                      scheduleExpiry();
                       return copy;
                     },
-                    files));
+                    fileExecutor));
   }
 
   /** Schedules the expiry check, unless one is already scheduled. */
-  private void expireLater() {
-    if (files.getQueue().stream().noneMatch(RecoveryService::isDelayed)) {
-      var _ = files.schedule(this::expire, IDLE_MINUTES, TimeUnit.MINUTES);
+  private void scheduleExpiry() {
+    if (fileExecutor.getQueue().stream().noneMatch(RecoveryService::isDelayed)) {
+      var _ = fileExecutor.schedule(this::expire, IDLE_MINUTES, TimeUnit.MINUTES);
     }
   }
 
@@ -167,19 +167,19 @@ public final class RecoveryService extends RecoveryGrpc.RecoveryImplBase impleme
 
   private void expire() {
     boolean idle =
-        calls.availablePermits() == MAX_CALLS
-            && System.nanoTime() - usedNanos >= TimeUnit.MINUTES.toNanos(IDLE_MINUTES);
+        callPermits.availablePermits() == MAX_CALLS
+            && System.nanoTime() - lastUsedNanos >= TimeUnit.MINUTES.toNanos(IDLE_MINUTES);
     if (!idle) {
-      expireLater();
+      scheduleExpiry();
     } else if (!expiry.run(copies::dropAll)) {
-      var _ = files.schedule(this::expire, RETRY_SECONDS, TimeUnit.SECONDS);
+      var _ = fileExecutor.schedule(this::expire, RETRY_SECONDS, TimeUnit.SECONDS);
     }
   }
 
   @Override
   public void readCopy(ReadCopyRequest request, StreamObserver<CopyBytes> reply) {
-    usedNanos = System.nanoTime();
-    onFiles(
+    lastUsedNanos = System.nanoTime();
+    runOnFileThread(
         reply,
         () ->
             CopyBytes.newBuilder()
@@ -189,7 +189,7 @@ public final class RecoveryService extends RecoveryGrpc.RecoveryImplBase impleme
 
   @Override
   public void dropCopy(DropCopyRequest request, StreamObserver<DropCopyReply> reply) {
-    onFiles(
+    runOnFileThread(
         reply,
         () -> {
           copies.drop(request.getFolder());
@@ -198,13 +198,13 @@ public final class RecoveryService extends RecoveryGrpc.RecoveryImplBase impleme
   }
 
   @Override
-  public void stopReplica(ReplicaCopy read, StreamObserver<ReplicaCopy> reply) {
+  public void stopReplica(ReplicaCopy request, StreamObserver<ReplicaCopy> reply) {
     String caller = NodeServer.caller();
-    String command = "stop its replica of group " + read.getGroup() + " for a recovery";
-    limited(
+    String command = "stop its replica of group " + request.getGroup() + " for a recovery";
+    runLimited(
         reply,
         () ->
-            node.stopReplica(read)
+            node.stopReplica(request)
                 .whenCompleteAsync(
                     (kept, _) ->
                         node.handler()
@@ -212,15 +212,15 @@ public final class RecoveryService extends RecoveryGrpc.RecoveryImplBase impleme
                                 caller,
                                 command,
                                 kept == null ? "refused" : "kept in " + kept.getFolder()),
-                    files));
+                    fileExecutor));
   }
 
-  private <T> void onFiles(StreamObserver<T> reply, Callable<T> work) {
-    limited(
+  private <T> void runOnFileThread(StreamObserver<T> reply, Callable<T> work) {
+    runLimited(
         reply,
         () -> {
           CompletableFuture<T> result = new CompletableFuture<>();
-          files.execute(() -> {
+          fileExecutor.execute(() -> {
             try {
               result.complete(work.call());
             } catch (Exception e) {
@@ -231,19 +231,19 @@ public final class RecoveryService extends RecoveryGrpc.RecoveryImplBase impleme
         });
   }
 
-  private <T> void limited(StreamObserver<T> reply, Callable<CompletableFuture<T>> work) {
-    if (!calls.tryAcquire()) {
+  private <T> void runLimited(StreamObserver<T> reply, Callable<CompletableFuture<T>> work) {
+    if (!callPermits.tryAcquire()) {
       reply.onError(
           Status.RESOURCE_EXHAUSTED
               .withDescription("the node has too many calls of a recovery")
               .asRuntimeException());
       return;
     }
-    answer(reply, () -> GrpcAnswers.started(work).whenComplete((_, _) -> calls.release()));
+    respond(reply, () -> GrpcResponses.start(work).whenComplete((_, _) -> callPermits.release()));
   }
 
   @Override
   public void close() {
-    files.shutdown();
+    fileExecutor.shutdown();
   }
 }

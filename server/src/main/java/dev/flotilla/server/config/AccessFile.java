@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class AccessFile implements AccessSource, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(AccessFile.class);
-  private static final Duration INTERVAL = Duration.ofSeconds(1);
+  private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
   private final Path file;
   private String text;
@@ -26,10 +26,10 @@ public final class AccessFile implements AccessSource, AutoCloseable {
    * The error of the last reload, or empty if it succeeded. Kept so that each error is logged only
    * once.
    */
-  private String problem = "";
+  private String lastError = "";
 
   private volatile AccessRules rules;
-  private final PeriodicTask reloading = Tasks.PROCESS.named("access-file");
+  private final PeriodicTask reloadTask = Tasks.PROCESS.named("access-file");
 
   private AccessFile(Path file) {
     this.file = file;
@@ -45,7 +45,7 @@ public final class AccessFile implements AccessSource, AutoCloseable {
    */
   public static AccessFile open(Path file) {
     AccessFile opened = new AccessFile(file);
-    opened.reloading.repeat(INTERVAL, opened::reload);
+    opened.reloadTask.repeat(POLL_INTERVAL, opened::reload);
     return opened;
   }
 
@@ -53,7 +53,8 @@ public final class AccessFile implements AccessSource, AutoCloseable {
     try {
       return TextFile.read(file);
     } catch (IOException e) {
-      throw new ConfigException(file.toString(), "cannot be read: " + TextFile.why(e), e);
+      throw new ConfigException(
+          file.toString(), "cannot be read: " + TextFile.describeFailure(e), e);
     }
   }
 
@@ -70,7 +71,7 @@ public final class AccessFile implements AccessSource, AutoCloseable {
 
   private synchronized void reload() throws IOException {
     refresh();
-    if (!problem.isEmpty()) {
+    if (!lastError.isEmpty()) {
       // Omit the error's text: it may quote the file, and this message appears in the status, whose
       // readers must not see the file.
       throw new IOException(file + " cannot be used, so the earlier rules still hold");
@@ -82,24 +83,24 @@ public final class AccessFile implements AccessSource, AutoCloseable {
     String next;
     try {
       next = read(file);
-      if (next.equals(text) && problem.isEmpty()) {
+      if (next.equals(text) && lastError.isEmpty()) {
         return;
       }
       text = next;
       rules = parse(file, next);
-      problem = "";
+      lastError = "";
       LOG.info("event=access-file-read file={}", file);
     } catch (ConfigException e) {
-      String found = String.valueOf(e.getMessage());
-      if (!found.equals(problem)) {
-        problem = found;
-        LOG.warn("event=access-file-invalid the earlier rules still hold: {}", found);
+      String message = String.valueOf(e.getMessage());
+      if (!message.equals(lastError)) {
+        lastError = message;
+        LOG.warn("event=access-file-invalid the earlier rules still hold: {}", message);
       }
     }
   }
 
   @Override
   public void close() {
-    reloading.close();
+    reloadTask.close();
   }
 }

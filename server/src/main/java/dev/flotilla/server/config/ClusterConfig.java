@@ -4,7 +4,7 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonValue;
 import dev.flotilla.balancer.access.JwtOptions;
-import dev.flotilla.balancer.gate.AuditTrail;
+import dev.flotilla.balancer.admission.AuditTrail;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.server.ServerException;
@@ -83,7 +83,7 @@ public record ClusterConfig(
       @Nullable Path crl) {
     public static final String DIRECTORY = "tls";
 
-    public static Tls in(Path directory) {
+    public static Tls inDirectory(Path directory) {
       return new Tls(directory, null, null, null, null);
     }
 
@@ -201,20 +201,21 @@ public record ClusterConfig(
     }
 
     public Balancer withEtcd(@Nullable Endpoint address) {
-      return at(http, address);
+      return withAddresses(http, address);
     }
 
     public Balancer withRedis(@Nullable Endpoint address) {
-      return at(http, etcd, address);
+      return withAddresses(http, etcd, address);
     }
 
     /** Returns a copy with the given HTTP and etcd addresses. */
-    Balancer at(Endpoint newHttp, @Nullable Endpoint newEtcd) {
-      return at(newHttp, newEtcd, redis);
+    Balancer withAddresses(Endpoint newHttp, @Nullable Endpoint newEtcd) {
+      return withAddresses(newHttp, newEtcd, redis);
     }
 
-    private Balancer at(Endpoint newHttp, @Nullable Endpoint newEtcd, @Nullable Endpoint newRedis) {
-      return as(
+    private Balancer withAddresses(
+        Endpoint newHttp, @Nullable Endpoint newEtcd, @Nullable Endpoint newRedis) {
+      return withNameAndAddresses(
           name,
           new NamedBalancer("", newHttp, newEtcd, newRedis, redisStale, redisSentinel, namespaces));
     }
@@ -233,15 +234,15 @@ public record ClusterConfig(
       return sentinelMasters.isEmpty() ? List.of("mymaster") : sentinelMasters;
     }
 
-    Balancer as(@Nullable String newName, NamedBalancer at) {
+    Balancer withNameAndAddresses(@Nullable String newName, NamedBalancer addresses) {
       return new Balancer(
           newName,
-          at.http,
-          at.etcd,
-          at.namespaces,
-          at.redis,
-          at.redisStale,
-          at.redisSentinel,
+          addresses.http,
+          addresses.etcd,
+          addresses.namespaces,
+          addresses.redis,
+          addresses.redisStale,
+          addresses.redisSentinel,
           sentinelMasters,
           sentinelAnonymous,
           redisLegacyInfo,
@@ -345,11 +346,11 @@ public record ClusterConfig(
       return grpc.advertise().toString();
     }
 
-    public Node joining(List<Integer> groups) {
+    public Node withJoins(List<Integer> groups) {
       return new Node(id, name, grpc, http, directory, groups, zone);
     }
 
-    public Node in(String otherZone) {
+    public Node withZone(String otherZone) {
       return new Node(id, name, grpc, http, directory, joins, otherZone);
     }
   }
@@ -360,16 +361,16 @@ public record ClusterConfig(
   }
 
   public Node node(int id) {
-    return known(id).orElseThrow(() -> new IllegalArgumentException("no node " + id));
+    return findNode(id).orElseThrow(() -> new IllegalArgumentException("no node " + id));
   }
 
-  public Optional<Node> known(int id) {
+  public Optional<Node> findNode(int id) {
     return nodes.stream().filter(node -> node.id() == id).findFirst();
   }
 
   /** Returns the node's configured name, or a name such as {@code n7} for an unknown id. */
   public String nodeName(int id) {
-    return known(id).map(Node::name).orElse("n" + id);
+    return findNode(id).map(Node::name).orElse("n" + id);
   }
 
   /** Returns the group's configured name, or a name such as {@code g7} for an unknown id. */

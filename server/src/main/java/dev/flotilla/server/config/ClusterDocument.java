@@ -126,7 +126,7 @@ public record ClusterDocument(
     for (GroupEntry group : groups) {
       String path = "groups." + group.name;
       int id = addId(groupIds, group.name, group.id, "groups");
-      List<Integer> members = ids(group.nodes, nodeIds, "node", path + ".nodes");
+      List<Integer> members = resolveIds(group.nodes, nodeIds, "node", path + ".nodes");
       if (members.isEmpty()) {
         throw new InvalidSetting(path + ".nodes", "expected at least one node");
       }
@@ -142,7 +142,7 @@ public record ClusterDocument(
       throw new InvalidSetting("groups", "expected at least one group of the kind kv");
     }
     if (allGroups.stream().noneMatch(Group::isMeta)) {
-      allGroups.add(meta(allGroups, groupIds));
+      allGroups.add(defaultMetaGroup(allGroups, groupIds));
       // Nodes may list the metadata group under "join".
       groupIds.put(GroupView.META, LocalLayout.META_ID);
     }
@@ -153,7 +153,7 @@ public record ClusterDocument(
       if (node.zone != null) {
         checkName(node.zone, path + ".zone");
       }
-      List<Integer> joins = ids(node.join, groupIds, "group", path + ".join");
+      List<Integer> joins = resolveIds(node.join, groupIds, "group", path + ".join");
       for (Group group : allGroups) {
         if (joins.contains(group.id()) && group.nodes().contains(id)) {
           throw new InvalidSetting(
@@ -183,7 +183,7 @@ public record ClusterDocument(
             new ClusterConfig.Security(admin, insecure, tls),
             new Tuning(timings, limits, reads, placement));
     // Called only to validate the placement section.
-    var _ = config.tuning().firstPlacement();
+    var _ = config.tuning().initialPlacement();
     PortChecks.check(config);
     return config;
   }
@@ -193,7 +193,7 @@ public record ClusterDocument(
    * id. The choice depends on ids, so that reordering the file does not move the group away from
    * its data.
    */
-  private static Group meta(List<Group> groups, Map<String, Integer> groupIds) {
+  private static Group defaultMetaGroup(List<Group> groups, Map<String, Integer> groupIds) {
     for (Map.Entry<String, Integer> group : groupIds.entrySet()) {
       if (group.getKey().equals(GroupView.META)) {
         throw new InvalidSetting(
@@ -215,12 +215,12 @@ public record ClusterDocument(
     return number.find() ? Integer.parseInt(number.group()) : 0;
   }
 
-  public static boolean isName(String text) {
+  public static boolean isValidName(String text) {
     return NAME.matcher(text).matches();
   }
 
   static void checkName(String name, String path) {
-    if (!isName(name)) {
+    if (!isValidName(name)) {
       throw new InvalidSetting(
           path, "expected a name of letters, digits, dots and dashes, found \"" + name + "\"");
     }
@@ -232,15 +232,15 @@ public record ClusterDocument(
    * must survive a reordering of the file.
    */
   private static int addId(
-      Map<String, Integer> ids, String name, @Nullable Integer given, String list) {
+      Map<String, Integer> ids, String name, @Nullable Integer explicitId, String list) {
     String path = list + "." + name;
     checkName(name, path + ".name");
-    int id = given != null ? given : idOf(name);
+    int id = explicitId != null ? explicitId : idOf(name);
     if (id < 1 || id > MAX_ID) {
       throw new InvalidSetting(
           path + ".id",
-          given != null
-              ? "expected a whole number from 1 to " + MAX_ID + ", found " + given
+          explicitId != null
+              ? "expected a whole number from 1 to " + MAX_ID + ", found " + explicitId
               : "missing, and the name ends with no number from 1 to " + MAX_ID);
     }
     if (ids.containsKey(name)) {
@@ -255,7 +255,7 @@ public record ClusterDocument(
     return id;
   }
 
-  private static List<Integer> ids(
+  private static List<Integer> resolveIds(
       List<String> names, Map<String, Integer> known, String what, String path) {
     List<Integer> ids = new ArrayList<>();
     for (String name : names) {

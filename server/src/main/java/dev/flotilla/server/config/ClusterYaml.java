@@ -43,14 +43,14 @@ public final class ClusterYaml {
       # A Flotilla cluster. flotilla up wrote this file and reads it again at the next start;
       # timings, limits, reads and the balancer's keys, except its addresses, may be changed while the cluster is down.
       """;
-  private static final String BOOTSTRAP =
+  private static final String BOOTSTRAP_COMMENT =
       "# bootstrap: the groups are new, and nodes without data initialise them. Removed once they"
           + " have.\n";
 
-  private static final Duration SHORTEST = Duration.ofNanos(1_000);
+  private static final Duration MIN_DURATION = Duration.ofNanos(1_000);
 
   /** The longest duration that fits into a timer's {@code long} of nanoseconds. */
-  private static final Duration LONGEST =
+  private static final Duration MAX_DURATION =
       Duration.ofNanos(Long.MAX_VALUE).truncatedTo(ChronoUnit.HOURS);
 
   /** The Jackson attribute that holds the directory against which relative paths are resolved. */
@@ -65,7 +65,7 @@ public final class ClusterYaml {
               included -> included.withValueInclusion(JsonInclude.Include.NON_EMPTY))
           .disable(YAMLWriteFeature.WRITE_DOC_START_MARKER, YAMLWriteFeature.SPLIT_LINES)
           .enable(YAMLWriteFeature.MINIMIZE_QUOTES)
-          .addModule(values())
+          .addModule(scalarModule())
           .build();
 
   private ClusterYaml() {}
@@ -85,7 +85,8 @@ public final class ClusterYaml {
     } catch (NoSuchFileException e) {
       throw new ConfigException(file.toString(), "there is no such file", e);
     } catch (IOException e) {
-      throw new ConfigException(file.toString(), "cannot be read: " + TextFile.why(e), e);
+      throw new ConfigException(
+          file.toString(), "cannot be read: " + TextFile.describeFailure(e), e);
     }
   }
 
@@ -157,7 +158,7 @@ public final class ClusterYaml {
   /** Returns the file's text, which parses back to an equal configuration. */
   public static String write(ClusterConfig config) {
     return HEADER
-        + (config.bootstrap() ? BOOTSTRAP : "")
+        + (config.bootstrap() ? BOOTSTRAP_COMMENT : "")
         + MAPPER
             .writer()
             .withAttribute(BASE, config.directory())
@@ -168,17 +169,21 @@ public final class ClusterYaml {
    * Returns the Jackson module that converts scalar values to and from text. A duration has a unit,
    * and a {@code long} is a size in bytes.
    */
-  private static SimpleModule values() {
+  private static SimpleModule scalarModule() {
     SimpleModule module = new SimpleModule();
     add(
         module,
         Duration.class,
-        (text, _) -> Optional.of(Durations.parse(text, SHORTEST, LONGEST)),
+        (text, _) -> Optional.of(Durations.parse(text, MIN_DURATION, MAX_DURATION)),
         (duration, _) -> Durations.format(duration));
     add(module, long.class, (text, _) -> Optional.of(Sizes.parse(text)), (n, _) -> Sizes.format(n));
     add(module, Long.class, (text, _) -> Optional.of(Sizes.parse(text)), (n, _) -> Sizes.format(n));
     add(module, boolean.class, (text, _) -> Optional.of(Booleans.parse(text)));
-    add(module, HostPort.class, (text, _) -> HostPort.parse(text), (at, _) -> at.toString());
+    add(
+        module,
+        HostPort.class,
+        (text, _) -> HostPort.parse(text),
+        (address, _) -> address.toString());
     add(
         module,
         GroupKind.class,

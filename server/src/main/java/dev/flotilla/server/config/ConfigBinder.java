@@ -35,14 +35,14 @@ import tools.jackson.databind.node.StringNode;
  * item is identified by the value of its first key, as {@code n1} is in {@code nodes.n1.grpc}.
  */
 final class ConfigBinder {
-  private static final Map<Class<?>, String> FORMS =
+  private static final Map<Class<?>, String> TYPE_DESCRIPTIONS =
       Map.ofEntries(
-          Map.entry(Duration.class, Durations.FORM),
-          Map.entry(long.class, Sizes.FORM),
-          Map.entry(Long.class, Sizes.FORM),
+          Map.entry(Duration.class, Durations.EXPECTED_FORMAT),
+          Map.entry(long.class, Sizes.EXPECTED_FORMAT),
+          Map.entry(Long.class, Sizes.EXPECTED_FORMAT),
           Map.entry(int.class, "a whole number"),
           Map.entry(Integer.class, "a whole number"),
-          Map.entry(boolean.class, Booleans.FORM),
+          Map.entry(boolean.class, Booleans.EXPECTED_FORMAT),
           Map.entry(HostPort.class, "an address such as 127.0.0.1:7001"),
           Map.entry(Endpoint.class, "an address such as 127.0.0.1:7001"),
           Map.entry(String.class, "a text"),
@@ -78,7 +78,7 @@ final class ConfigBinder {
    * @param convert converts the record to the result; may throw {@link InvalidSetting}
    */
   <T, R> R bind(Class<T> type, Function<T, R> convert) {
-    T document = section(type, file.root(), "", file.originOf(file.root(), ""));
+    T document = bindSection(type, file.root(), "", file.originOf(file.root(), ""));
     overrides.rejectUnknownFlags(origins.keySet());
     try {
       return convert.apply(document);
@@ -87,12 +87,12 @@ final class ConfigBinder {
     }
   }
 
-  private <T> T section(Class<T> type, JsonNode node, String prefix, String where) {
+  private <T> T bindSection(Class<T> type, JsonNode node, String prefix, String origin) {
     Set<String> keys = keys(type);
     for (String key : node.propertyNames()) {
       if (!keys.contains(key)) {
         throw new ConfigException(
-            file.originOf(node.get(key), where),
+            file.originOf(node.get(key), origin),
             "%s%s: there is no such key%s; expected one of %s"
                 .formatted(prefix, key, DidYouMean.hint(key, keys), String.join(", ", keys)));
       }
@@ -101,7 +101,8 @@ final class ConfigBinder {
     Class<?>[] types = Stream.of(components).map(RecordComponent::getType).toArray(Class<?>[]::new);
     Object[] values =
         Stream.of(components)
-            .map(each -> value(each, given(each, node, prefix, where), prefix + key(each)))
+            .map(each ->
+                bindValue(each, configuredValue(each, node, prefix, origin), prefix + key(each)))
             .toArray();
     try {
       return type.getDeclaredConstructor(types).newInstance(values);
@@ -116,16 +117,16 @@ final class ConfigBinder {
    * Returns a key's override, or else its value in the file, or null if the value is missing or
    * empty. Records the key's origin.
    */
-  private @Nullable JsonNode given(
-      RecordComponent component, JsonNode section, String prefix, String where) {
+  private @Nullable JsonNode configuredValue(
+      RecordComponent component, JsonNode section, String prefix, String origin) {
     String path = prefix + key(component);
     JsonNode value = section.get(key(component));
-    origins.put(path, file.originOf(value, where));
-    Overrides.Value override = overrides.at(path);
+    origins.put(path, file.originOf(value, origin));
+    Overrides.Value override = overrides.get(path);
     if (override != null) {
       origins.put(path, override.where());
       String text = override.text();
-      value = component.getType() == List.class ? words(text) : new StringNode(text);
+      value = component.getType() == List.class ? splitList(text) : new StringNode(text);
     }
     return value instanceof StringNode text && text.stringValue().isEmpty() ? null : value;
   }
@@ -134,58 +135,60 @@ final class ConfigBinder {
   private boolean isSet(Class<?> type, JsonNode node, String path) {
     boolean isSet = !keys(type).containsAll(node.propertyNames());
     for (RecordComponent each : type.getRecordComponents()) {
-      isSet |= given(each, node, path + ".", originOf(path)) != null;
+      isSet |= configuredValue(each, node, path + ".", originOf(path)) != null;
       isSet |= isSection(each.getType()) && isSet(each.getType(), EMPTY, path + "." + key(each));
     }
     return isSet;
   }
 
-  private @Nullable Object value(RecordComponent component, @Nullable JsonNode given, String path) {
+  private @Nullable Object bindValue(
+      RecordComponent component, @Nullable JsonNode configured, String path) {
     Class<?> type = component.getType();
-    JsonNode value = given == null ? defaultOf(component) : given;
+    JsonNode value = configured == null ? defaultOf(component) : configured;
     boolean isOptional = component.getAnnotatedType().isAnnotationPresent(Nullable.class);
     if (type == Endpoint.class && !(value instanceof ArrayNode)) {
       ObjectNode keys = endpointKeys(value, defaultOf(component));
       if (isSet(EndpointKeys.class, keys, path)) {
-        EndpointKeys both = section(EndpointKeys.class, keys, path + ".", originOf(path));
-        return new Endpoint(both.listen, both.advertise == null ? both.listen : both.advertise);
+        EndpointKeys endpoint = bindSection(EndpointKeys.class, keys, path + ".", originOf(path));
+        return new Endpoint(
+            endpoint.listen, endpoint.advertise == null ? endpoint.listen : endpoint.advertise);
       }
       value = null;
     } else if (isSection(type) && (value == null || value.isObject())) {
       JsonNode keys = value == null ? EMPTY : value;
       boolean isAbsent = isOptional && !isSet(type, keys, path);
-      return isAbsent ? null : section(type, keys, path + ".", originOf(path));
+      return isAbsent ? null : bindSection(type, keys, path + ".", originOf(path));
     }
     if (value == null) {
       if (isOptional) {
         return null;
       }
-      throw error(path, "missing; expected " + form(type));
+      throw error(path, "missing; expected " + describeType(type));
     }
     if (value.isArray() && component.getGenericType() instanceof ParameterizedType list) {
       Class<?> itemType = (Class<?>) list.getActualTypeArguments()[0];
-      return value.valueStream().map(item -> item(itemType, item, path)).toList();
+      return value.valueStream().map(item -> bindItem(itemType, item, path)).toList();
     }
-    Object scalar = scalar(type, value, path);
+    Object scalar = bindScalar(type, value, path);
     if (scalar instanceof Number number) {
       checkBounds(component, number.longValue(), path);
     }
     return scalar;
   }
 
-  private Object item(Class<?> type, JsonNode item, String path) {
+  private Object bindItem(Class<?> type, JsonNode item, String path) {
     if (!isSection(type)) {
-      return scalar(type, item, path);
+      return bindScalar(type, item, path);
     }
-    String where = file.originOf(item, originOf(path));
+    String origin = file.originOf(item, originOf(path));
     String nameKey = key(type.getRecordComponents()[0]);
     if (!item.path(nameKey).isString()) {
-      throw new ConfigException(where, path + ": each item needs the key " + nameKey);
+      throw new ConfigException(origin, path + ": each item needs the key " + nameKey);
     }
-    return section(type, item, path + "." + item.get(nameKey).stringValue() + ".", where);
+    return bindSection(type, item, path + "." + item.get(nameKey).stringValue() + ".", origin);
   }
 
-  private Object scalar(Class<?> type, JsonNode value, String path) {
+  private Object bindScalar(Class<?> type, JsonNode value, String path) {
     String found =
         value.isArray() ? "a list" : value.isObject() ? "a mapping" : '"' + value.asString() + '"';
     try {
@@ -194,11 +197,11 @@ final class ConfigBinder {
         return scalar;
       }
     } catch (InvalidValueException e) {
-      throw error(path, "expected " + form(type) + ", " + e.found());
+      throw error(path, "expected " + describeType(type) + ", " + e.found());
     } catch (JacksonException | IllegalArgumentException e) {
       // Fall through to the generic error.
     }
-    throw error(path, "expected " + form(type) + ", found " + found);
+    throw error(path, "expected " + describeType(type) + ", found " + found);
   }
 
   private void checkBounds(RecordComponent component, long found, String path) {
@@ -239,21 +242,22 @@ final class ConfigBinder {
    * Expands an endpoint to its mapping form. A plain string, or else the endpoint's default,
    * supplies the {@code listen} address.
    */
-  private static ObjectNode endpointKeys(@Nullable JsonNode value, @Nullable JsonNode byDefault) {
-    ObjectNode keys = value instanceof ObjectNode both ? both : EMPTY.objectNode();
-    JsonNode listen = value instanceof StringNode ? value : byDefault;
+  private static ObjectNode endpointKeys(
+      @Nullable JsonNode value, @Nullable JsonNode defaultValue) {
+    ObjectNode keys = value instanceof ObjectNode endpoint ? endpoint : EMPTY.objectNode();
+    JsonNode listen = value instanceof StringNode ? value : defaultValue;
     if (listen != null) {
       keys.putIfAbsent("listen", listen);
     }
     return keys;
   }
 
-  private static String form(Class<?> type) {
+  private static String describeType(Class<?> type) {
     return type.isEnum()
         ? Stream.of(type.getEnumConstants())
             .map(value -> ClusterYaml.MAPPER.valueToTree(value).asString())
             .collect(Collectors.joining(" or "))
-        : FORMS.getOrDefault(type, "a mapping");
+        : TYPE_DESCRIPTIONS.getOrDefault(type, "a mapping");
   }
 
   private static Set<String> keys(Class<?> type) {
@@ -268,9 +272,9 @@ final class ConfigBinder {
     return type.isRecord() && type != HostPort.class;
   }
 
-  private static JsonNode words(String text) {
-    ArrayNode words = ClusterYaml.MAPPER.createArrayNode();
-    Stream.of(text.strip().split("\\s*,\\s*")).forEach(words::add);
-    return words;
+  private static JsonNode splitList(String text) {
+    ArrayNode items = ClusterYaml.MAPPER.createArrayNode();
+    Stream.of(text.strip().split("\\s*,\\s*")).forEach(items::add);
+    return items;
   }
 }

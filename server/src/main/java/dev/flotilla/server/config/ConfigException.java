@@ -11,11 +11,11 @@ import org.jspecify.annotations.Nullable;
 public final class ConfigException extends ServerException {
   private static final long serialVersionUID = 1;
 
-  public ConfigException(String where, String problem) {
-    this(where, problem, null);
+  public ConfigException(String origin, String problem) {
+    this(origin, problem, null);
   }
 
-  public ConfigException(String where, String problem, @Nullable Throwable cause) {
-    super(Reason.CONFIGURATION, where + ": " + problem, "", cause);
+  public ConfigException(String origin, String problem, @Nullable Throwable cause) {
+    super(Reason.CONFIGURATION, origin + ": " + problem, "", cause);
   }
 }

@@ -18,7 +18,7 @@ public final class InvalidSetting extends IllegalArgumentException {
     this.problem = problem;
   }
 
-  public static void unless(boolean valid, String key, String problem) {
+  public static void throwUnless(boolean valid, String key, String problem) {
     if (!valid) {
       throw new InvalidSetting(key, problem);
     }

@@ -55,27 +55,27 @@ public record LocalLayout(int basePort, int groups, int nodesPerGroup, int nodes
 
   public LocalLayout {
     if (groups < 1 || groups > MAX_GROUPS) {
-      throw usage("--groups must be from 1 to " + MAX_GROUPS);
+      throw usageError("--groups must be from 1 to " + MAX_GROUPS);
     }
     if (nodesPerGroup < 1 || nodesPerGroup > nodes) {
-      throw usage("--nodes-per-group must be from 1 to the number of nodes, " + nodes);
+      throw usageError("--nodes-per-group must be from 1 to the number of nodes, " + nodes);
     }
     if (nodes > Math.min(MAX_NODES, groups * (long) nodesPerGroup)) {
-      throw usage(
+      throw usageError(
           "there may be %d nodes, and each must be in a group; this asks for %d"
               .formatted(MAX_NODES, nodes));
     }
     int lowest = 1_024 + BALANCER_PORT - ETCD_PORT;
     int highest = 65_535 - MAX_NODES;
     if (basePort < lowest || basePort > highest) {
-      throw usage(
+      throw usageError(
           ("--base-port must be from %d to %d: nodes take the ports after it for HTTP, and those"
                   + " from base - %d for gRPC; etcd's clients use base - %d")
               .formatted(lowest, highest, BALANCER_PORT - GRPC_PORT, BALANCER_PORT - ETCD_PORT));
     }
   }
 
-  private static ServerException usage(String message) {
+  private static ServerException usageError(String message) {
     return new ServerException(Reason.ARGUMENT, message, "");
   }
 
@@ -96,14 +96,14 @@ public record LocalLayout(int basePort, int groups, int nodesPerGroup, int nodes
     } catch (ServerException outOfRange) {
       return Optional.empty();
     }
-    boolean fits =
+    boolean matches =
         layout.kvGroups().equals(kv)
             && layout.initialNodes(stored.directory()).stream()
-                .allMatch(node -> isAtSamePlace(node, stored.node(node.id())));
-    return fits ? Optional.of(layout) : Optional.empty();
+                .allMatch(node -> hasSameLocation(node, stored.node(node.id())));
+    return matches ? Optional.of(layout) : Optional.empty();
   }
 
-  private static boolean isAtSamePlace(Node one, Node other) {
+  private static boolean hasSameLocation(Node one, Node other) {
     return one.grpc().equals(other.grpc())
         && one.http().equals(other.http())
         && one.directory().equals(other.directory());
@@ -112,15 +112,16 @@ public record LocalLayout(int basePort, int groups, int nodesPerGroup, int nodes
   /** Returns the configuration of a new cluster. */
   public ClusterConfig config(String clusterId, Path directory) {
     List<Group> all = kvGroups();
-    all.add(new Group(ETCD_ID, ETCD, GroupKind.MVCC, 0, spread(1)));
-    all.add(new Group(META_ID, GroupView.META, GroupKind.MVCC, 0, spread(2)));
+    all.add(new Group(ETCD_ID, ETCD, GroupKind.MVCC, 0, evenlySpacedNodes(1)));
+    all.add(new Group(META_ID, GroupView.META, GroupKind.MVCC, 0, evenlySpacedNodes(2)));
     return new ClusterConfig(
         clusterId,
         directory,
         true,
         all,
         initialNodes(directory),
-        ClusterConfig.Balancer.of(shifted(BALANCER_PORT)).withEtcd(shifted(ETCD_PORT)),
+        ClusterConfig.Balancer.of(shiftedEndpoint(BALANCER_PORT))
+            .withEtcd(shiftedEndpoint(ETCD_PORT)),
         List.of(),
         ClusterConfig.Security.LOCAL,
         Tuning.DEFAULT);
@@ -131,13 +132,13 @@ public record LocalLayout(int basePort, int groups, int nodesPerGroup, int nodes
    *
    * @param keyspaces the names of the backup's etcd keyspaces, each of which needs an MVCC group
    */
-  public ClusterConfig restoring(String clusterId, Path directory, List<String> keyspaces) {
+  public ClusterConfig configForRestore(String clusterId, Path directory, List<String> keyspaces) {
     ClusterConfig plain = config(clusterId, directory);
     List<Group> all = new ArrayList<>(plain.groups());
     int id = META_ID;
     for (String name : keyspaces) {
       if (plain.group(name).isEmpty()) {
-        all.add(new Group(++id, name, GroupKind.MVCC, 0, spread(1)));
+        all.add(new Group(++id, name, GroupKind.MVCC, 0, evenlySpacedNodes(1)));
       }
     }
     return plain.with(all, plain.nodes()).withBootstrap(false);
@@ -151,18 +152,18 @@ public record LocalLayout(int basePort, int groups, int nodesPerGroup, int nodes
     List<Group> allGroups = kvGroups();
     allGroups.addAll(stored.groups(GroupKind.MVCC));
     List<Node> allNodes = initialNodes(directory);
-    int by = basePort - stored.balancer().listen().port();
+    int portOffset = basePort - stored.balancer().listen().port();
     stored.nodes().stream()
         .filter(node -> node.id() > nodes)
-        .forEach(node -> allNodes.add(moved(node, by)));
-    Endpoint etcd = stored.etcdGroup().isEmpty() ? null : shifted(ETCD_PORT);
+        .forEach(node -> allNodes.add(shiftPorts(node, portOffset)));
+    Endpoint etcd = stored.etcdGroup().isEmpty() ? null : shiftedEndpoint(ETCD_PORT);
     return new ClusterConfig(
         stored.clusterId(),
         directory,
         stored.bootstrap(),
         allGroups,
         allNodes,
-        stored.balancer().at(shifted(BALANCER_PORT), etcd),
+        stored.balancer().withAddresses(shiftedEndpoint(BALANCER_PORT), etcd),
         stored.balancers(),
         stored.security(),
         stored.tuning());
@@ -191,15 +192,15 @@ public record LocalLayout(int basePort, int groups, int nodesPerGroup, int nodes
   }
 
   /** Shifts the ports of a node that joined later, provided that both of them are on 127.0.0.1. */
-  private static Node moved(Node node, int by) {
-    if (by == 0 || !isLocal(node.grpc()) || !isLocal(node.http())) {
+  private static Node shiftPorts(Node node, int portOffset) {
+    if (portOffset == 0 || !isLocal(node.grpc()) || !isLocal(node.http())) {
       return node;
     }
     return new Node(
         node.id(),
         node.name(),
-        loopback(node.grpc().listen().port() + by),
-        loopback(node.http().listen().port() + by),
+        loopback(node.grpc().listen().port() + portOffset),
+        loopback(node.http().listen().port() + portOffset),
         node.directory(),
         node.joins(),
         node.zone());
@@ -210,7 +211,7 @@ public record LocalLayout(int basePort, int groups, int nodesPerGroup, int nodes
   }
 
   /** Picks evenly spaced node ids, so that the nodes belong to different KV groups. */
-  private List<Integer> spread(int first) {
+  private List<Integer> evenlySpacedNodes(int first) {
     int size = Math.min(MVCC_NODES, nodes);
     return IntStream.range(0, size)
         .mapToObj(i -> (first - 1 + i * nodes / size) % nodes + 1)
@@ -225,8 +226,8 @@ public record LocalLayout(int basePort, int groups, int nodesPerGroup, int nodes
           new Node(
               i + 1,
               name,
-              shifted(GRPC_PORT + i),
-              shifted(HTTP_PORT + i),
+              shiftedEndpoint(GRPC_PORT + i),
+              shiftedEndpoint(HTTP_PORT + i),
               directory.resolve(name)));
     }
     return all;
@@ -249,12 +250,12 @@ public record LocalLayout(int basePort, int groups, int nodesPerGroup, int nodes
    * that would be a privileged port. The address is not written to the cluster file, because
    * additional balancers read the same file and earlier releases reject the key.
    */
-  public static Optional<Endpoint> redisBeside(int httpPort) {
+  public static Optional<Endpoint> defaultRedisEndpoint(int httpPort) {
     int port = REDIS_PORT + httpPort - BALANCER_PORT;
     return port < 1_024 ? Optional.empty() : Optional.of(loopback(port));
   }
 
-  private Endpoint shifted(int defaultPort) {
+  private Endpoint shiftedEndpoint(int defaultPort) {
     return loopback(defaultPort + basePort - BALANCER_PORT);
   }
 

@@ -49,14 +49,14 @@ public final class Overrides {
    * The paths whose overrides other processes inherit. The pattern excludes a process's own
    * certificate, and the settings that open a port or bootstrap a group.
    */
-  private static final Pattern OF_NODES =
+  private static final Pattern INHERITABLE_PATHS =
       Pattern.compile("cluster|data-dir|(nodes|groups)\\..*|tls(\\.(?!certificate|key).*)?");
 
   private final Map<String, String> flags;
   private final Map<String, String> environment;
 
   /** The overrides inherited from a running cluster, which have the lowest precedence. */
-  private final Map<String, String> ofCluster;
+  private final Map<String, String> inherited;
 
   private Set<String> knownPaths = Set.of();
 
@@ -64,8 +64,8 @@ public final class Overrides {
   record Value(String where, String text) {}
 
   private Overrides(
-      Map<String, String> flags, Map<String, String> environment, Map<String, String> ofCluster) {
-    this.ofCluster = ofCluster;
+      Map<String, String> flags, Map<String, String> environment, Map<String, String> inherited) {
+    this.inherited = inherited;
     this.flags = flags;
     this.environment = environment;
   }
@@ -77,12 +77,13 @@ public final class Overrides {
   /**
    * Parses the overrides of a process.
    *
-   * @param sets the arguments of the {@code --set} flags, each of the form {@code path=value}
+   * @param assignments the arguments of the {@code --set} flags, each of the form {@code
+   *     path=value}
    * @param environment the process's environment variables
    */
-  public static Overrides of(List<String> sets, Map<String, String> environment) {
+  public static Overrides of(List<String> assignments, Map<String, String> environment) {
     Map<String, String> flags = new LinkedHashMap<>();
-    for (String set : sets) {
+    for (String set : assignments) {
       int equals = set.indexOf('=');
       if (equals <= 0) {
         throw new ConfigException(
@@ -90,53 +91,53 @@ public final class Overrides {
       }
       flags.put(set.substring(0, equals), set.substring(equals + 1));
     }
-    Map<String, String> ours = new TreeMap<>();
+    Map<String, String> variables = new TreeMap<>();
     environment.forEach((name, value) -> {
       if (name.startsWith(PREFIX) && !RESERVED.contains(name)) {
-        ours.put(name, value);
+        variables.put(name, value);
       }
     });
-    return new Overrides(flags, ours, Map.of());
+    return new Overrides(flags, variables, Map.of());
   }
 
   /**
    * Returns, by path, the overrides that another process needs to find the cluster's nodes and be
    * accepted by them. A variable that a flag has superseded is listed under the variable's name, so
-   * that {@link #over} can ignore it too. The result is empty until a file has been read with these
-   * overrides.
+   * that {@link #inherit} can ignore it too. The result is empty until a file has been read with
+   * these overrides.
    */
-  public Map<String, String> ofNodes() {
+  public Map<String, String> inheritable() {
     Map<String, String> values = new TreeMap<>();
     for (String path : knownPaths) {
-      if (!OF_NODES.matcher(path).matches()) {
+      if (!INHERITABLE_PATHS.matcher(path).matches()) {
         continue;
       }
-      Value value = at(path);
+      Value value = get(path);
       if (value != null) {
         values.put(path, value.text());
       }
-      String variable = environment.get(variable(path));
+      String variable = environment.get(variableName(path));
       if (variable != null && (flags.containsKey(path) || isReplacedByWholeAddress(path))) {
-        values.put(variable(path), variable);
+        values.put(variableName(path), variable);
       }
     }
     return values;
   }
 
   /**
-   * Returns a copy that falls back to the {@link #ofNodes} overrides of a running cluster. This
+   * Returns a copy that falls back to the {@link #inheritable} overrides of a running cluster. This
    * process's flags and variables take precedence, even if they set an address as a whole and the
    * cluster set its parts. Variables with which the cluster was also started are dropped, because
    * the cluster's flags may have superseded them.
    */
-  public Overrides over(Map<String, String> running) {
+  public Overrides inherit(Map<String, String> running) {
     Map<String, String> variables = new TreeMap<>(environment);
     running.forEach(
-        (key, value) -> variables.remove(key.startsWith(PREFIX) ? key : variable(key), value));
+        (key, value) -> variables.remove(key.startsWith(PREFIX) ? key : variableName(key), value));
     Overrides own = new Overrides(flags, variables, Map.of());
-    Map<String, String> rest = new TreeMap<>(running);
-    rest.keySet().removeIf(path -> own.sets(wholeAddress(path)));
-    return new Overrides(flags, variables, rest);
+    Map<String, String> remaining = new TreeMap<>(running);
+    remaining.keySet().removeIf(path -> own.contains(wholeAddress(path)));
+    return new Overrides(flags, variables, remaining);
   }
 
   private static String wholeAddress(String path) {
@@ -154,47 +155,48 @@ public final class Overrides {
     return flag != null
         && (flag.isEmpty()
             || path.endsWith(".listen")
-            || (environment.containsKey(variable(whole + ".listen"))
+            || (environment.containsKey(variableName(whole + ".listen"))
                 && HostPort.parse(flag).filter(HostPort::isWildcard).isEmpty()));
   }
 
   /** Returns whether the key is overridden, possibly with an empty value. */
-  public boolean sets(String path) {
-    return at(path) != null;
+  public boolean contains(String path) {
+    return get(path) != null;
   }
 
   /**
    * Returns a copy in which the port overrides of the {@code balancer} section apply to the named
    * entry of the {@code balancers} list, or are dropped if the name is null.
    */
-  Overrides withPortsOf(@Nullable String listed) {
+  Overrides withPortsOf(@Nullable String balancerName) {
     Map<String, String> newFlags = new LinkedHashMap<>(flags);
     Map<String, String> variables = new TreeMap<>(environment);
     for (String port : List.of("http", "etcd", "redis", "redis-stale", "redis-sentinel")) {
       for (String key : List.of(port, port + ".listen", port + ".advertise")) {
         String flag = newFlags.remove("balancer." + key);
-        String value = variables.remove(variable("balancer." + key));
-        if (listed != null) {
-          newFlags.computeIfAbsent("balancers." + listed + "." + key, _ -> flag);
-          variables.computeIfAbsent(variable("balancers." + listed + "." + key), _ -> value);
+        String value = variables.remove(variableName("balancer." + key));
+        if (balancerName != null) {
+          newFlags.computeIfAbsent("balancers." + balancerName + "." + key, _ -> flag);
+          variables.computeIfAbsent(
+              variableName("balancers." + balancerName + "." + key), _ -> value);
         }
       }
     }
-    return new Overrides(newFlags, variables, ofCluster);
+    return new Overrides(newFlags, variables, inherited);
   }
 
   /** Returns the override for a path, or null if there is none. */
-  @Nullable Value at(String path) {
+  @Nullable Value get(String path) {
     String flag = flags.get(path);
     if (flag != null) {
       return new Value("--set " + path, flag);
     }
-    String name = variable(path);
+    String name = variableName(path);
     String value = environment.get(name);
     if (value != null && !isReplacedByWholeAddress(path)) {
       return new Value("environment variable " + name, value);
     }
-    String running = ofCluster.get(path);
+    String running = inherited.get(path);
     return running == null ? null : new Value("the running cluster's " + path, running);
   }
 
@@ -218,11 +220,12 @@ public final class Overrides {
    * because orchestrators set them for a service called flotilla.
    */
   public List<String> unusedVariables() {
-    Set<String> known = knownPaths.stream().map(Overrides::variable).collect(Collectors.toSet());
+    Set<String> known =
+        knownPaths.stream().map(Overrides::variableName).collect(Collectors.toSet());
     return environment.keySet().stream().filter(name -> !known.contains(name)).toList();
   }
 
-  static String variable(String path) {
+  static String variableName(String path) {
     return PREFIX + path.toUpperCase(Locale.ROOT).replaceAll("[^A-Z0-9]", "_");
   }
 }

@@ -30,7 +30,7 @@ public record PeersDocument(
 
   public PeersDocument {
     if (peers.stream().anyMatch(peer -> peer.http != null)) {
-      peers = peers.stream().map(Peer::addressedByHttp).toList();
+      peers = peers.stream().map(Peer::normalize).toList();
     }
   }
 
@@ -44,13 +44,13 @@ public record PeersDocument(
      * Converts a peer whose {@code address} is its gRPC port to the normal form, in which {@code
      * address} is its HTTP port.
      */
-    Peer addressedByHttp() {
-      InvalidSetting.unless(
+    Peer normalize() {
+      InvalidSetting.throwUnless(
           grpc == null,
           "peers." + id + ".grpc",
           "in a file with http, address is the gRPC address; remove grpc or http");
       int port = address.port() + LocalLayout.HTTP_PORT - LocalLayout.GRPC_PORT;
-      InvalidSetting.unless(
+      InvalidSetting.throwUnless(
           http != null || port <= 65_535,
           "peers." + id + ".address",
           "port " + address.port() + " leaves no room for the HTTP port; name http as well");

@@ -38,24 +38,24 @@ public record PlacementSection(
    * @throws InvalidSetting if a value is invalid
    */
   PlacementSettings settings() {
-    Map<String, @Nullable String> given = new LinkedHashMap<>();
-    given.put("paused", paused);
-    given.put("dead-after", deadAfter);
-    given.put("degraded-after", degradedAfter);
-    given.put("recovered-after", recoveredAfter);
-    given.put("cooldown", cooldown);
-    given.put("min-uptime", minUptime);
-    given.put("target-timeout", targetTimeout);
-    given.put("max-moves", maxMoves);
-    given.put("max-disk-percent", maxDiskPercent);
-    given.put("max-replicas", maxReplicas);
-    given.put("balance-bytes", balanceBytes);
-    given.put("min-uneven-bytes", minUnevenBytes);
-    given.put("background-percent", backgroundPercent);
-    given.put("sites", sites == null ? null : String.join(",", sites));
-    given.put("colocate-leaders", colocateLeaders);
+    Map<String, @Nullable String> values = new LinkedHashMap<>();
+    values.put("paused", paused);
+    values.put("dead-after", deadAfter);
+    values.put("degraded-after", degradedAfter);
+    values.put("recovered-after", recoveredAfter);
+    values.put("cooldown", cooldown);
+    values.put("min-uptime", minUptime);
+    values.put("target-timeout", targetTimeout);
+    values.put("max-moves", maxMoves);
+    values.put("max-disk-percent", maxDiskPercent);
+    values.put("max-replicas", maxReplicas);
+    values.put("balance-bytes", balanceBytes);
+    values.put("min-uneven-bytes", minUnevenBytes);
+    values.put("background-percent", backgroundPercent);
+    values.put("sites", sites == null ? null : String.join(",", sites));
+    values.put("colocate-leaders", colocateLeaders);
     PlacementSettings settings = PlacementSettings.DEFAULT;
-    for (Map.Entry<String, @Nullable String> each : given.entrySet()) {
+    for (Map.Entry<String, @Nullable String> each : values.entrySet()) {
       String value = each.getValue();
       try {
         settings = value == null ? settings : settings.with(each.getKey(), value);

@@ -35,7 +35,7 @@ final class PortChecks {
       addSocket("nodes." + node.name() + ".grpc", node.grpc(), owners);
       addSocket("nodes." + node.name() + ".http", node.http(), owners);
     }
-    if (FileBalancers.hasUnlisted(config)) {
+    if (ConfiguredBalancers.hasUnlisted(config)) {
       // A flag may give the "balancer" section the address of an entry in "balancers", so the
       // section is not checked against those entries.
       checkBalancer("balancer.", config.balancer().addresses(), config, new HashMap<>(owners));
@@ -65,7 +65,7 @@ final class PortChecks {
           prefix + "redis-sentinel",
           "set " + prefix + "redis too, which is the address that this port tells its clients");
     }
-    Set<String> named = new HashSet<>();
+    Set<String> seenGroups = new HashSet<>();
     for (Namespace namespace : balancer.namespaces()) {
       String name = namespace.group();
       String path = prefix + "namespaces." + name + ".group";
@@ -76,7 +76,7 @@ final class PortChecks {
         throw new InvalidSetting(
             path, "expected a group of the kind mvcc other than meta, found " + name);
       }
-      if (!named.add(name)) {
+      if (!seenGroups.add(name)) {
         throw new InvalidSetting(path, name + " is named twice");
       }
     }

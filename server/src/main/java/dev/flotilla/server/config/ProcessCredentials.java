@@ -44,8 +44,8 @@ public final class ProcessCredentials {
       throw new ServerException(
           Reason.CONFIGURATION,
           "The certificate of " + name + " cannot be used: " + e.getMessage() + ".",
-          Pem.isDenied(e)
-              ? deniedAdvice()
+          Pem.isAccessDenied(e)
+              ? permissionDeniedAdvice()
               : "Make it with flotilla cert create "
                   + name
                   + ", where ca.key is, and copy it here.",
@@ -67,7 +67,7 @@ public final class ProcessCredentials {
   }
 
   /** Returns the advice to show when file permissions prevent reading a certificate or key. */
-  public static String deniedAdvice() {
+  public static String permissionDeniedAdvice() {
     return "Keep the file, and let the user %s read it and its folder."
         .formatted(System.getProperty("user.name"));
   }

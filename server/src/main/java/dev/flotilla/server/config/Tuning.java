@@ -47,19 +47,19 @@ public record Tuning(
       @Nullable Duration snapshotStall) {
 
     public Timings {
-      InvalidSetting.unless(
+      InvalidSetting.throwUnless(
           electionTimeoutMin.compareTo(heartbeat.multipliedBy(2)) >= 0,
           "election-timeout-min",
           "expected at least two heartbeats, so that one may be lost");
-      InvalidSetting.unless(
+      InvalidSetting.throwUnless(
           electionTimeoutMax.compareTo(electionTimeoutMin) > 0,
           "election-timeout-max",
           "expected more than election-timeout-min, so that timeouts can be randomised");
-      InvalidSetting.unless(
+      InvalidSetting.throwUnless(
           leaseMargin.compareTo(electionTimeoutMin) < 0,
           "lease-margin",
           "expected less than election-timeout-min");
-      InvalidSetting.unless(
+      InvalidSetting.throwUnless(
           requestTimeout.compareTo(Duration.ofMinutes(10)) <= 0,
           "request-timeout",
           "expected at most 10m");
@@ -85,11 +85,11 @@ public record Tuning(
       @Setting(min = "4", max = "1000000") @Nullable Integer redisConnections) {
 
     public Limits {
-      InvalidSetting.unless(
+      InvalidSetting.throwUnless(
           mailboxBytes >= keyBytes + (valueBytes == null ? 0 : valueBytes) + COMMAND_OVERHEAD_BYTES,
           "mailbox-bytes",
           "expected more than key-bytes and value-bytes together, so that the largest write fits");
-      InvalidSetting.unless(
+      InvalidSetting.throwUnless(
           walBytes >= segmentBytes,
           "wal-bytes",
           "expected at least segment-bytes: the log has one file or more");
@@ -108,7 +108,7 @@ public record Tuning(
 
   /** Returns a copy in which {@code limits.value-bytes} is not set. */
   public Tuning withoutValueLimit() {
-    Limits rest =
+    Limits newLimits =
         new Limits(
             limits.keyBytes,
             null,
@@ -126,7 +126,7 @@ public record Tuning(
             limits.historyRevisions,
             limits.peerBytes,
             limits.redisConnections);
-    return new Tuning(timings, rest, reads, placement);
+    return new Tuning(timings, newLimits, reads, placement);
   }
 
   /** Returns the Raft options without any reduction for a small heap. */
@@ -142,22 +142,22 @@ public record Tuning(
         timings.electionTimeoutMax.toNanos(),
         // The election timeout is shorter after the connection to the leader breaks, because the
         // leader has probably failed.
-        nanos(timings.leaderLostElection, timings.electionTimeoutMin.toNanos() * 3 / 10),
+        nanosOrDefault(timings.leaderLostElection, timings.electionTimeoutMin.toNanos() * 3 / 10),
         base.maxAppendBytes(),
         base.maxInflightBytes(),
         base.maxInflightAppends(),
-        queue(limits.uncommittedBytes, DEFAULT.limits.uncommittedBytes, heapBytes),
-        queue(limits.logCacheBytes, DEFAULT.limits.logCacheBytes, heapBytes),
+        queueLimit(limits.uncommittedBytes, DEFAULT.limits.uncommittedBytes, heapBytes),
+        queueLimit(limits.logCacheBytes, DEFAULT.limits.logCacheBytes, heapBytes),
         // The transfer timeout bounds an outage: a group serves no requests during a leadership
         // transfer.
-        nanos(timings.leadershipTransfer, timings.electionTimeoutMax.toNanos()),
+        nanosOrDefault(timings.leadershipTransfer, timings.electionTimeoutMax.toNanos()),
         reads.lease,
         timings.leaseMargin.toNanos(),
         base.quiesce());
   }
 
   /** Returns the replica placement settings that a new cluster stores in its metadata group. */
-  public PlacementSettings firstPlacement() {
+  public PlacementSettings initialPlacement() {
     return placement == null ? PlacementSettings.DEFAULT : placement.settings();
   }
 
@@ -180,19 +180,19 @@ public record Tuning(
         base.chunkBytes(),
         base.windowChunks(),
         limits.snapshotBytesPerSecond,
-        nanos(timings.snapshotStall, base.stallNanos()));
+        nanosOrDefault(timings.snapshotStall, base.stallNanos()));
   }
 
   /**
    * Returns a queue's size limit. The default is divided by four on a small heap; any other value
    * is returned unchanged.
    */
-  private static long queue(long bytes, long defaultBytes, long heapBytes) {
+  private static long queueLimit(long bytes, long defaultBytes, long heapBytes) {
     return bytes == defaultBytes && heapBytes < SMALL_HEAP_BYTES ? bytes / 4 : bytes;
   }
 
-  private static long nanos(@Nullable Duration given, long otherwise) {
-    return given == null ? otherwise : given.toNanos();
+  private static long nanosOrDefault(@Nullable Duration configured, long defaultNanos) {
+    return configured == null ? defaultNanos : configured.toNanos();
   }
 
   /**
@@ -208,13 +208,13 @@ public record Tuning(
     return (int) payload + COMMAND_OVERHEAD_BYTES;
   }
 
-  public NodeOptions.Limits node(long heapBytes) {
+  public NodeOptions.Limits nodeLimits(long heapBytes) {
     NodeOptions.Limits base = NodeOptions.Limits.DEFAULT;
     return new NodeOptions.Limits(
-        queue(limits.mailboxBytes, DEFAULT.limits.mailboxBytes, heapBytes),
+        queueLimit(limits.mailboxBytes, DEFAULT.limits.mailboxBytes, heapBytes),
         limits.mailboxRequests,
         limits.peerBytes == null
-            ? queue(base.maxPeerBytes(), base.maxPeerBytes(), heapBytes)
+            ? queueLimit(base.maxPeerBytes(), base.maxPeerBytes(), heapBytes)
             : limits.peerBytes,
         base.maxEntryBytes(),
         limits.compactBytes,

@@ -49,10 +49,10 @@ final class YamlTree {
   }
 
   /**
-   * Returns the file and line of a value, or {@code otherwise} if the value is not from the file.
+   * Returns the file and line of a value, or {@code fallback} if the value is not from the file.
    */
-  String originOf(@Nullable JsonNode value, String otherwise) {
-    return origins.getOrDefault(value, otherwise);
+  String originOf(@Nullable JsonNode value, String fallback) {
+    return origins.getOrDefault(value, fallback);
   }
 
   String name() {
@@ -66,10 +66,10 @@ final class YamlTree {
   private static String withoutTabs(String text) {
     boolean isJson = text.stripLeading().startsWith("{");
     return TABS.matcher(text)
-        .replaceAll(found ->
-            found.group("blanks") != null || (isJson && found.group("indentation") != null)
-                ? " ".repeat(found.group().length())
-                : Matcher.quoteReplacement(found.group()));
+        .replaceAll(match ->
+            match.group("blanks") != null || (isJson && match.group("indentation") != null)
+                ? " ".repeat(match.group().length())
+                : Matcher.quoteReplacement(match.group()));
   }
 
   private ObjectNode parse(String text) {
@@ -79,7 +79,7 @@ final class YamlTree {
       try {
         return parseYaml(withoutTabs(text));
       } catch (ConfigException e) {
-        refuseLookAlikes(text, e);
+        diagnoseCommonMistakes(text, e);
         throw e;
       }
     }
@@ -89,7 +89,7 @@ final class YamlTree {
    * Throws a specific error for a C-style comment or a no-break space. Both mistakes are hard to
    * spot, and the parser reports them misleadingly.
    */
-  private void refuseLookAlikes(String text, ConfigException cause) {
+  private void diagnoseCommonMistakes(String text, ConfigException cause) {
     List<String> lines = text.lines().toList();
     for (int i = 0; i < lines.size(); i++) {
       String line = lines.get(i).strip();
@@ -103,17 +103,19 @@ final class YamlTree {
     }
   }
 
-  private static String problem(MarkedYamlEngineException yaml, String text) {
+  private static String describeProblem(MarkedYamlEngineException yaml, String text) {
     boolean hasTab =
         yaml.getProblemMark()
             .flatMap(mark -> text.lines().skip(mark.getLine()).findFirst())
             .filter(line -> line.matches(" *\t.*"))
             .isPresent();
-    return hasTab ? "the line is indented with a tab; use spaces" : withoutGuess(yaml.getProblem());
+    return hasTab
+        ? "the line is indented with a tab; use spaces"
+        : stripIndentationHint(yaml.getProblem());
   }
 
   /** Removes the hint about indentation that the parser adds for any unexpected character. */
-  private static String withoutGuess(String problem) {
+  private static String stripIndentationHint(String problem) {
     return problem.replaceFirst("\\.? \\(Do not use .* for indentation\\)", "");
   }
 
@@ -123,65 +125,66 @@ final class YamlTree {
         throw new ConfigException(
             name, "the file is empty; expected the groups and nodes of a cluster");
       }
-      String where = place(parser.currentTokenLocation());
-      if (!(value(parser, where) instanceof ObjectNode mapping)) {
-        throw new ConfigException(where, "expected a mapping with the keys cluster, groups, nodes");
+      String origin = formatLocation(parser.currentTokenLocation());
+      if (!(parseValue(parser, origin) instanceof ObjectNode mapping)) {
+        throw new ConfigException(
+            origin, "expected a mapping with the keys cluster, groups, nodes");
       }
       if (parser.nextToken() != null) {
         throw new ConfigException(
-            place(parser.currentTokenLocation()), "expected one document, found another");
+            formatLocation(parser.currentTokenLocation()), "expected one document, found another");
       }
       return mapping;
     } catch (JacksonException e) {
       throw e.getCause() instanceof MarkedYamlEngineException yaml
           ? new ConfigException(
               name + yaml.getProblemMark().map(mark -> ":" + (mark.getLine() + 1)).orElse(""),
-              "not valid YAML: " + problem(yaml, text),
+              "not valid YAML: " + describeProblem(yaml, text),
               e)
           : new ConfigException(
-              place(e.getLocation()),
-              "not valid YAML: " + ParserMessages.plain(e.getOriginalMessage()),
+              formatLocation(e.getLocation()),
+              "not valid YAML: " + ParserMessages.simplify(e.getOriginalMessage()),
               e);
     }
   }
 
-  private JsonNode value(JsonParser parser, String where) {
+  private JsonNode parseValue(JsonParser parser, String origin) {
     if (parser instanceof YAMLParser yaml && yaml.isCurrentAlias()) {
-      throw new ConfigException(where, "aliases are not supported; repeat the value");
+      throw new ConfigException(origin, "aliases are not supported; repeat the value");
     }
     JsonNode node =
         switch (parser.currentToken()) {
-          case START_OBJECT -> mapping(parser);
+          case START_OBJECT -> parseMapping(parser);
           case START_ARRAY -> {
             ArrayNode list = JsonNodeFactory.instance.arrayNode();
             while (parser.nextToken() != JsonToken.END_ARRAY) {
-              list.add(value(parser, place(parser.currentTokenLocation())));
+              list.add(parseValue(parser, formatLocation(parser.currentTokenLocation())));
             }
             yield list;
           }
           case VALUE_NULL -> new StringNode("");
           default -> new StringNode(parser.getString());
         };
-    origins.put(node, where);
+    origins.put(node, origin);
     return node;
   }
 
-  private ObjectNode mapping(JsonParser parser) {
+  private ObjectNode parseMapping(JsonParser parser) {
     ObjectNode mapping = JsonNodeFactory.instance.objectNode();
     while (parser.nextToken() != JsonToken.END_OBJECT) {
       String key = parser.currentName().toLowerCase(Locale.ROOT);
-      String where = place(parser.currentTokenLocation());
+      String origin = formatLocation(parser.currentTokenLocation());
       parser.nextToken();
       JsonNode earlier = mapping.get(key);
       if (earlier != null) {
-        throw new ConfigException(where, key + ": given twice, first at " + origins.get(earlier));
+        throw new ConfigException(origin, key + ": given twice, first at " + origins.get(earlier));
       }
-      mapping.set(key, value(parser, where));
+      mapping.set(key, parseValue(parser, origin));
     }
     return mapping;
   }
 
-  private String place(@Nullable TokenStreamLocation location) {
+  private String formatLocation(@Nullable TokenStreamLocation location) {
     return location == null || location.getLineNr() < 1 ? name : name + ":" + location.getLineNr();
   }
 }

@@ -64,9 +64,9 @@ public record CurrentLayout(ClusterConfig config, Layout layout, ClusterLayout m
    * Merges a layout that a node has reported with the cluster file, whose addresses take
    * precedence.
    */
-  public static CurrentLayout of(ClusterConfig file, ClusterLayout answer) {
-    SortedMap<Integer, ClusterConfig.Node> nodes = nodes(file, answer);
-    ClusterLayout.Builder message = answer.toBuilder();
+  public static CurrentLayout of(ClusterConfig file, ClusterLayout reported) {
+    SortedMap<Integer, ClusterConfig.Node> nodes = mergeNodes(file, reported);
+    ClusterLayout.Builder message = reported.toBuilder();
     for (GroupLayout.Builder group : message.getGroupsBuilderList()) {
       for (Member.Builder member : group.getMembersBuilder().getMembersBuilderList()) {
         ClusterConfig.Node node = nodes.get(member.getNode());
@@ -81,7 +81,7 @@ public record CurrentLayout(ClusterConfig config, Layout layout, ClusterLayout m
         layout.level() < Levels.V0_2
             ? file
             : file.with(
-                layout.groups().stream().map(group -> group(file, group)).toList(),
+                layout.groups().stream().map(group -> toConfigGroup(file, group)).toList(),
                 List.copyOf(nodes.values()));
     return new CurrentLayout(config, layout, built);
   }
@@ -107,15 +107,15 @@ public record CurrentLayout(ClusterConfig config, Layout layout, ClusterLayout m
   }
 
   /** Returns the nodes of the file that have not been removed from the cluster. */
-  public List<ClusterConfig.Node> remainingOf(ClusterConfig file) {
-    return file.nodes().stream().filter(node -> config.known(node.id()).isPresent()).toList();
+  public List<ClusterConfig.Node> remainingNodes(ClusterConfig file) {
+    return file.nodes().stream().filter(node -> config.findNode(node.id()).isPresent()).toList();
   }
 
-  private static SortedMap<Integer, ClusterConfig.Node> nodes(
-      ClusterConfig file, ClusterLayout answer) {
+  private static SortedMap<Integer, ClusterConfig.Node> mergeNodes(
+      ClusterConfig file, ClusterLayout reported) {
     SortedMap<Integer, ClusterConfig.Node> nodes = new TreeMap<>();
     file.nodes().forEach(node -> nodes.put(node.id(), node));
-    for (KnownNode known : answer.getNodesList()) {
+    for (KnownNode known : reported.getNodesList()) {
       Optional<HostPort> grpc = HostPort.parse(known.getAddress());
       Optional<HostPort> http = HostPort.parse(known.getHttpAddress());
       if (known.getRemoved()) {
@@ -140,7 +140,7 @@ public record CurrentLayout(ClusterConfig config, Layout layout, ClusterLayout m
    * Converts a group to its configuration form. A layout has no weights, so a group that is not in
    * the file gets the default weight.
    */
-  private static ClusterConfig.Group group(ClusterConfig file, GroupView group) {
+  private static ClusterConfig.Group toConfigGroup(ClusterConfig file, GroupView group) {
     int weight =
         file.group(group.name())
             .map(ClusterConfig.Group::weight)

@@ -5,7 +5,7 @@ import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.client.routing.Layout;
 import dev.flotilla.control.ring.Ring;
 import dev.flotilla.control.ring.RingGroup;
-import dev.flotilla.control.state.Genesis;
+import dev.flotilla.control.state.InitialClusterState;
 import dev.flotilla.kv.KvSettings;
 import dev.flotilla.proto.control.v1.NodeSpec;
 import dev.flotilla.proto.kv.v1.Settings;
@@ -41,23 +41,26 @@ public final class FileLayout {
   }
 
   /** Returns the state with which the metadata group of a new cluster is bootstrapped. */
-  public static Genesis genesis(ClusterConfig config) {
-    return genesis(config, settings(config.tuning()));
+  public static InitialClusterState initialState(ClusterConfig config) {
+    return initialState(config, settings(config.tuning()));
   }
 
   /**
    * Returns the initial state for a cluster whose data is upgraded or restored. The value size
    * limit is raised only if the file sets it explicitly.
    */
-  public static Genesis genesisOfExisting(ClusterConfig config) {
+  public static InitialClusterState initialStateForExistingData(ClusterConfig config) {
     Tuning.Limits limits = config.tuning().limits();
-    return genesis(
+    return initialState(
         config, settings(limits, limits.valueBytes() == null ? 0 : limits.maxValueBytes()));
   }
 
-  private static Genesis genesis(ClusterConfig config, Settings settings) {
-    return new Genesis(
-        of(config), ring(config), settings, config.nodes().stream().map(FileLayout::spec).toList());
+  private static InitialClusterState initialState(ClusterConfig config, Settings settings) {
+    return new InitialClusterState(
+        of(config),
+        ring(config),
+        settings,
+        config.nodes().stream().map(FileLayout::nodeSpec).toList());
   }
 
   private static List<RingGroup> ring(ClusterConfig config) {
@@ -67,7 +70,7 @@ public final class FileLayout {
   }
 
   /** Returns a node's metadata record, without the incarnation (the id of its data directory). */
-  public static NodeSpec spec(ClusterConfig.Node node) {
+  public static NodeSpec nodeSpec(ClusterConfig.Node node) {
     return NodeSpec.newBuilder()
         .setId(node.id())
         .setName(node.name())

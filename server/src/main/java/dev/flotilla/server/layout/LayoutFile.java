@@ -40,8 +40,8 @@ public final class LayoutFile {
    * Reads the cached state, or returns empty if the file is missing or corrupt. The caller need not
    * hold the directory's lock.
    */
-  public static Optional<ClusterState> read(Path folder) {
-    Path file = folder.resolve(NAME);
+  public static Optional<ClusterState> read(Path directory) {
+    Path file = directory.resolve(NAME);
     try (InputStream in = Files.newInputStream(file)) {
       ByteBuffer content = ByteBuffer.wrap(in.readNBytes(MAX_BYTES));
       if (content.remaining() < Integer.BYTES

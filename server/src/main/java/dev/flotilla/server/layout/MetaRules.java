@@ -25,10 +25,11 @@ import org.jspecify.annotations.Nullable;
  * restrict access to that group, enforce the feature level (the cluster-wide version that enables
  * new commands), and recognize membership changes that belong to a planned replica move.
  *
- * @param meta the id of the metadata group
+ * @param metaGroupId the id of the metadata group
  * @param state supplies the newest cluster state that the node knows
  */
-public record MetaRules(int meta, Supplier<Optional<ClusterState>> state) implements CallRules {
+public record MetaRules(int metaGroupId, Supplier<Optional<ClusterState>> state)
+    implements CallRules {
   /** The keys that describe the groups, nodes and slots, which any client may read. */
   private static final KeyInterval LAYOUT_KEYS =
       KeyInterval.ofPrefix(ByteString.copyFromUtf8(StateKeys.PREFIX));
@@ -41,22 +42,22 @@ public record MetaRules(int meta, Supplier<Optional<ClusterState>> state) implem
    * the client would discard the rejection message and report only that there is no leader. The
    * client's real reads differ by including a size limit.
    */
-  private static final ByteString OLD_LEADER_PROBE =
+  private static final ByteString LEGACY_LEADER_PROBE =
       dev.flotilla.proto.kv.v1.Query.newBuilder()
           .setGet(Get.newBuilder().setKey(ByteString.copyFromUtf8("?")))
           .build()
           .toByteString();
 
   @Override
-  public @Nullable String refusal(Request request, int level, boolean privileged) {
+  public @Nullable String rejectionReason(Request request, int level, boolean privileged) {
     if (level < Levels.V0_2
-        && !request.getQuery().equals(OLD_LEADER_PROBE)
+        && !request.getQuery().equals(LEGACY_LEADER_PROBE)
         && state.get().filter(ClusterState::movesAllowed).isPresent()) {
       return "this cluster moves slots between its groups, which the client of Flotilla 0.1 cannot"
           + " follow: update the jar to 0.2.0 or later";
     }
     if (privileged
-        || request.getGroup() != meta
+        || request.getGroup() != metaGroupId
         || (request.hasQuery() && readsLayoutOnly(request.getQuery()))) {
       return null;
     }
@@ -70,20 +71,20 @@ public record MetaRules(int meta, Supplier<Optional<ClusterState>> state) implem
    * this node does.
    */
   @Override
-  public @Nullable String postponement(Request request) {
-    ClusterState known = request.hasCommand() ? state.get().orElse(null) : null;
-    if (known == null || known.level() >= Levels.NEWEST) {
+  public @Nullable String retryReason(Request request) {
+    ClusterState current = request.hasCommand() ? state.get().orElse(null) : null;
+    if (current == null || current.level() >= Levels.NEWEST) {
       return null;
     }
-    GroupLayout group = known.groups().get(request.getGroup());
+    GroupLayout group = current.groups().get(request.getGroup());
     if (group == null || group.getKind() != GroupKind.GROUP_KIND_KV) {
       return null;
     }
-    int needed = CommandOperation.levelOf(request.getCommand());
-    return needed <= known.level()
+    int requiredLevel = CommandOperation.levelOf(request.getCommand());
+    return requiredLevel <= current.level()
         ? null
         : "this command needs level %d and the cluster has %d; run flotilla upgrade finalize"
-            .formatted(needed, known.level());
+            .formatted(requiredLevel, current.level());
   }
 
   /**
@@ -111,9 +112,9 @@ public record MetaRules(int meta, Supplier<Optional<ClusterState>> state) implem
   }
 
   @Override
-  public boolean hasOrders() {
+  public boolean hasPlannedChanges() {
     return state.get().stream()
-        .flatMap(known -> known.specs().values().stream())
+        .flatMap(current -> current.specs().values().stream())
         .anyMatch(GroupSpec::hasReplicaMove);
   }
 
@@ -122,8 +123,9 @@ public record MetaRules(int meta, Supplier<Optional<ClusterState>> state) implem
    * group's planned replica move.
    */
   @Override
-  public boolean isOrdered(ChangeMembersRequest change) {
-    GroupSpec spec = state.get().map(known -> known.specs().get(change.getGroup())).orElse(null);
+  public boolean isPlanned(ChangeMembersRequest change) {
+    GroupSpec spec =
+        state.get().map(current -> current.specs().get(change.getGroup())).orElse(null);
     if (spec == null || !spec.hasReplicaMove()) {
       return false;
     }

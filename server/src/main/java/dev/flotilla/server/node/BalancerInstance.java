@@ -3,8 +3,8 @@ package dev.flotilla.server.node;
 import dev.flotilla.balancer.BalancerOptions;
 import dev.flotilla.balancer.BalancerServer;
 import dev.flotilla.balancer.EtcdOptions;
+import dev.flotilla.balancer.admission.AdmissionLimits;
 import dev.flotilla.balancer.cache.CacheLoops;
-import dev.flotilla.balancer.gate.GateLimits;
 import dev.flotilla.balancer.http.HttpOptions;
 import dev.flotilla.balancer.operator.LocalNodes;
 import dev.flotilla.balancer.redis.RedisOptions;
@@ -15,7 +15,7 @@ import dev.flotilla.proto.control.v1.BalancerRecord;
 import dev.flotilla.server.Version;
 import dev.flotilla.server.config.AccessFile;
 import dev.flotilla.server.config.ClusterConfig;
-import dev.flotilla.server.config.FileBalancers;
+import dev.flotilla.server.config.ConfiguredBalancers;
 import dev.flotilla.server.config.HostPort;
 import dev.flotilla.server.config.ProcessCredentials;
 import dev.flotilla.server.config.Tuning;
@@ -41,13 +41,13 @@ public final class BalancerInstance implements AutoCloseable {
    * The time that in-flight requests get at shutdown. Nodes need most of the launcher's shutdown
    * timeout, so this is only a small part of it.
    */
-  private static final Duration DRAIN = Duration.ofSeconds(1);
+  private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(1);
 
   /** The heap size is divided by this number to give the size of the read cache. */
-  private static final int CACHE_PART = 6;
+  private static final int CACHE_HEAP_DIVISOR = 6;
 
   /** The divisor if the process also runs nodes, which have their own caches. */
-  private static final int SHARED_CACHE_PART = 12;
+  private static final int SHARED_CACHE_HEAP_DIVISOR = 12;
 
   private final BalancerServer server;
   private final @Nullable AccessFile access;
@@ -59,8 +59,8 @@ public final class BalancerInstance implements AutoCloseable {
    *     none
    * @param grafana the Grafana URL to link to, or null for no link
    */
-  public record Operator(@Nullable LocalNodes localNodes, @Nullable String grafana) {
-    public static final Operator PLAIN = new Operator(null, null);
+  public record DashboardOptions(@Nullable LocalNodes localNodes, @Nullable String grafana) {
+    public static final DashboardOptions NONE = new DashboardOptions(null, null);
   }
 
   private BalancerInstance(BalancerServer server, @Nullable AccessFile access) {
@@ -75,7 +75,8 @@ public final class BalancerInstance implements AutoCloseable {
    *     A balancer with several event loops does not share them
    */
   public static BalancerInstance start(
-      ClusterConfig config, Operator operator, @Nullable Network network) throws IOException {
+      ClusterConfig config, DashboardOptions dashboard, @Nullable Network network)
+      throws IOException {
     ProcessSize size = ProcessSize.current();
     if (size.memoryBytes() > 0) {
       LOG.info("event=process-sized {}", size.describe());
@@ -84,7 +85,7 @@ public final class BalancerInstance implements AutoCloseable {
     AccessFile access = file == null ? null : AccessFile.open(file);
     try {
       return new BalancerInstance(
-          BalancerServer.start(options(config, access, operator, network)), access);
+          BalancerServer.start(options(config, access, dashboard, network)), access);
     } catch (IOException | RuntimeException e) {
       if (access != null) {
         access.close();
@@ -96,7 +97,7 @@ public final class BalancerInstance implements AutoCloseable {
   private static BalancerOptions options(
       ClusterConfig config,
       @Nullable AccessFile access,
-      Operator operator,
+      DashboardOptions dashboard,
       @Nullable Network network)
       throws IOException {
     Credentials credentials = ProcessCredentials.loadBalancer(config);
@@ -105,12 +106,12 @@ public final class BalancerInstance implements AutoCloseable {
     return new BalancerOptions(
         FileLayout.of(config),
         List.copyOf(config.grpcAddresses().values()),
-        record(config.balancer()),
+        registrationRecord(config.balancer()),
         http(config, config.balancer().listen(), credentials),
         etcd(config, credentials),
         redis(config, credentials),
         Version.text(),
-        GateLimits.of(
+        AdmissionLimits.of(
             (int) limits.keyBytes(),
             limits.valueBytes() == null ? null : limits.maxValueBytes(),
             config.tuning().timings().requestTimeout()),
@@ -119,15 +120,16 @@ public final class BalancerInstance implements AutoCloseable {
         config.balancer().jwtOptions(),
         config.balancer().auditOptions(),
         LogFiles::writeAudit,
-        operator.localNodes(),
-        operator.grafana(),
+        dashboard.localNodes(),
+        dashboard.grafana(),
         registry -> {
           new ProcessMeters().bindTo(registry);
           new SecurityMeters(config, credentials).bindTo(registry);
         },
         network,
         eventLoops == null ? CacheLoops.defaultCount(ProcessSize.current().cores()) : eventLoops,
-        ProcessSize.current().heapBytes() / (network == null ? CACHE_PART : SHARED_CACHE_PART));
+        ProcessSize.current().heapBytes()
+            / (network == null ? CACHE_HEAP_DIVISOR : SHARED_CACHE_HEAP_DIVISOR));
   }
 
   /**
@@ -135,24 +137,24 @@ public final class BalancerInstance implements AutoCloseable {
    * from the listen address, because several balancers may advertise the same address, such as that
    * of a Kubernetes Service.
    */
-  private static BalancerRecord record(ClusterConfig.Balancer self) {
+  private static BalancerRecord registrationRecord(ClusterConfig.Balancer self) {
     HostPort listen = self.listen();
     String machine = LocalHost.name().orElse(listen.host());
-    boolean isOnEveryMachine =
+    boolean isWildcardOrLoopback =
         listen.isWildcard() || Set.of("127.0.0.1", "::1", "localhost").contains(listen.host());
-    String place = isOnEveryMachine ? machine + ":" + listen.port() : listen.toString();
+    String defaultName = isWildcardOrLoopback ? machine + ":" + listen.port() : listen.toString();
     byte[] runId = new byte[20];
     new SecureRandom().nextBytes(runId);
     return BalancerRecord.newBuilder()
-        .setName(Objects.requireNonNullElse(self.name(), place))
+        .setName(Objects.requireNonNullElse(self.name(), defaultName))
         .setNamed(self.name() != null)
         .setRunId(HexFormat.of().formatHex(runId))
         .setVersion(Version.text())
         .setMachine(machine)
-        .setHttp(FileBalancers.advertised(self.http()))
-        .setEtcd(FileBalancers.advertised(self.etcd()))
-        .setRedis(FileBalancers.advertised(self.redis()))
-        .setRedisSentinel(FileBalancers.advertised(self.redisSentinel()))
+        .setHttp(ConfiguredBalancers.advertised(self.http()))
+        .setEtcd(ConfiguredBalancers.advertised(self.etcd()))
+        .setRedis(ConfiguredBalancers.advertised(self.redis()))
+        .setRedisSentinel(ConfiguredBalancers.advertised(self.redisSentinel()))
         .addAllMasters(self.masterNames())
         .build();
   }
@@ -164,7 +166,7 @@ public final class BalancerInstance implements AutoCloseable {
         listen.port(),
         config.hostNames(),
         Set.copyOf(config.balancer().proxies()),
-        DRAIN,
+        DRAIN_TIMEOUT,
         credentials);
   }
 

@@ -19,48 +19,49 @@ public final class CacheBudget {
   private record Replica(int node, int group) {}
 
   private final long budgetBytes;
-  private final Map<Replica, Integer> planned = new HashMap<>();
-  private final Map<Replica, Integer> later = new HashMap<>();
-  private int plannedShares;
+  private final Map<Replica, Integer> initialShares = new HashMap<>();
+  private final Map<Replica, Integer> lateAllocations = new HashMap<>();
+  private int totalInitialShares;
 
   CacheBudget(long budgetBytes) {
     this.budgetBytes = budgetBytes;
   }
 
   /** Registers a replica that is known at startup. Must be called before any replica is opened. */
-  synchronized void plan(int node, ClusterConfig.Group group) {
-    planned.put(new Replica(node, group.id()), shares(group));
-    plannedShares += shares(group);
+  synchronized void register(int node, ClusterConfig.Group group) {
+    initialShares.put(new Replica(node, group.id()), shares(group));
+    totalInitialShares += shares(group);
   }
 
   /**
    * Returns the allocation in bytes for a replica that is being opened. Repeated calls return the
    * same value.
    */
-  synchronized int take(int node, ClusterConfig.Group group) {
+  synchronized int allocate(int node, ClusterConfig.Group group) {
     Replica replica = new Replica(node, group.id());
-    if (planned.containsKey(replica)) {
-      return plannedBytes(shares(group));
+    if (initialShares.containsKey(replica)) {
+      return initialBytes(shares(group));
     }
-    if (!later.containsKey(replica)) {
-      long taken =
-          planned.values().stream().mapToLong(this::plannedBytes).sum()
-              + later.values().stream().mapToLong(Integer::longValue).sum();
-      long fair = budgetBytes * shares(group) / Math.max(1, plannedShares + shares(group));
-      long quarter = (budgetBytes + budgetBytes / 2 - taken) / 4;
-      later.put(replica, Math.clamp(Math.min(fair, quarter), MIN_BYTES, MAX_BYTES));
+    if (!lateAllocations.containsKey(replica)) {
+      long allocated =
+          initialShares.values().stream().mapToLong(this::initialBytes).sum()
+              + lateAllocations.values().stream().mapToLong(Integer::longValue).sum();
+      long fairShare =
+          budgetBytes * shares(group) / Math.max(1, totalInitialShares + shares(group));
+      long quarter = (budgetBytes + budgetBytes / 2 - allocated) / 4;
+      lateAllocations.put(replica, Math.clamp(Math.min(fairShare, quarter), MIN_BYTES, MAX_BYTES));
     }
-    return later.getOrDefault(replica, MIN_BYTES);
+    return lateAllocations.getOrDefault(replica, MIN_BYTES);
   }
 
   /** Releases the allocation of a deleted replica. */
   synchronized void release(int node, int group) {
-    planned.remove(new Replica(node, group));
-    later.remove(new Replica(node, group));
+    initialShares.remove(new Replica(node, group));
+    lateAllocations.remove(new Replica(node, group));
   }
 
-  private int plannedBytes(int shares) {
-    return Math.clamp(budgetBytes * shares / Math.max(1, plannedShares), MIN_BYTES, MAX_BYTES);
+  private int initialBytes(int shares) {
+    return Math.clamp(budgetBytes * shares / Math.max(1, totalInitialShares), MIN_BYTES, MAX_BYTES);
   }
 
   /**

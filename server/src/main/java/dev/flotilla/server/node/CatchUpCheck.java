@@ -37,35 +37,37 @@ final class CatchUpCheck {
    * Requires the group's replica to catch up again. Called when the replica has lost its leader or
    * is no longer a voter, and so may fall behind.
    */
-  void forget(int group) {
+  void reset(int group) {
     caughtUp.remove(group);
   }
 
   /**
    * Returns the name of a group in which this node has not caught up yet, if there is one.
    *
-   * @param own this node's status, in which every replica must know its leader
+   * @param localStatus this node's status, in which every replica must know its leader
    */
-  Optional<String> groupBehind(NodeStatus own) {
-    List<ReplicaStatus> open =
-        own.getReplicasList().stream().filter(it -> !caughtUp.contains(it.getGroup())).toList();
+  Optional<String> findLaggingGroup(NodeStatus localStatus) {
+    List<ReplicaStatus> unconfirmed =
+        localStatus.getReplicasList().stream()
+            .filter(it -> !caughtUp.contains(it.getGroup()))
+            .toList();
     Map<Integer, CompletableFuture<Optional<NodeStatus>>> leaders = new HashMap<>();
-    for (ReplicaStatus replica : open) {
+    for (ReplicaStatus replica : unconfirmed) {
       if (replica.getRole() != Role.ROLE_LEADER) {
         var _ = leaders.computeIfAbsent(replica.getLeader(), statusOf::apply);
       }
     }
-    for (ReplicaStatus replica : open) {
-      var asked = leaders.get(replica.getLeader());
-      if (asked == null
-          || asked.join().stream()
+    for (ReplicaStatus replica : unconfirmed) {
+      var leaderStatus = leaders.get(replica.getLeader());
+      if (leaderStatus == null
+          || leaderStatus.join().stream()
               .flatMap(status -> status.getReplicasList().stream())
               .filter(leader -> leader.getGroup() == replica.getGroup())
-              .anyMatch(leader -> ReplicaLag.isCaughtUp(own.getNode(), replica, leader))) {
+              .anyMatch(leader -> ReplicaLag.isCaughtUp(localStatus.getNode(), replica, leader))) {
         caughtUp.add(replica.getGroup());
       }
     }
-    return open.stream()
+    return unconfirmed.stream()
         .filter(replica -> !caughtUp.contains(replica.getGroup()))
         .map(ReplicaStatus::getGroupName)
         .findFirst();

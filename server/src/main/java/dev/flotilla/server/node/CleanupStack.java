@@ -19,7 +19,7 @@ final class CleanupStack implements AutoCloseable {
   }
 
   /** Removes all resources without closing them. */
-  void forget() {
+  void clear() {
     opened.clear();
   }
 

@@ -22,7 +22,7 @@ public final class CompilerPriority {
   private static final int MAX_NICE = 19;
 
   /** The name of a C2 compiler thread, as Linux truncates it to 15 characters. */
-  private static final String THREAD = "C2 CompilerThre";
+  private static final String C2_THREAD_NAME = "C2 CompilerThre";
 
   private CompilerPriority() {}
 
@@ -54,7 +54,7 @@ public final class CompilerPriority {
     List<String> threads = new ArrayList<>();
     try (DirectoryStream<Path> all = Files.newDirectoryStream(process.resolve("task"))) {
       for (Path thread : all) {
-        if (Files.readString(thread.resolve("comm")).startsWith(THREAD)) {
+        if (Files.readString(thread.resolve("comm")).startsWith(C2_THREAD_NAME)) {
           threads.add(thread.getFileName().toString());
         }
       }

@@ -41,9 +41,9 @@ import dev.flotilla.server.backup.NodeBackups;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.layout.CurrentLayout;
 import dev.flotilla.server.layout.FileLayout;
-import dev.flotilla.server.layout.LayoutFollower;
-import dev.flotilla.server.layout.MetaFounding;
-import dev.flotilla.server.upgrade.NodeFolder;
+import dev.flotilla.server.layout.LayoutTracker;
+import dev.flotilla.server.layout.MetaBootstrap;
+import dev.flotilla.server.upgrade.NodeDirectory;
 import java.security.SecureRandom;
 import java.util.List;
 import java.util.Map;
@@ -70,7 +70,7 @@ import org.slf4j.LoggerFactory;
  */
 final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ControlPlane.class);
-  private static final long ANSWER_SECONDS = 5;
+  private static final long STATUS_TIMEOUT_SECONDS = 5;
 
   private final ClusterConfig file;
 
@@ -79,12 +79,12 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
 
   private final RaftNode node;
   private final HostedGroups groups;
-  private final LayoutFollower known;
+  private final LayoutTracker layoutTracker;
   private final Network network;
   private final GrpcTransport transport;
-  private final UnaryOperator<GroupCalls> faults;
-  private final MoveListener moves;
-  private final PlacementListener steps;
+  private final UnaryOperator<GroupCalls> faultInjector;
+  private final MoveListener moveListener;
+  private final PlacementListener placementListener;
   private final CleanupStack resources = new CleanupStack();
   private final Executor serial;
   private final RouterEnvironment environment;
@@ -94,81 +94,81 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
   private final NodeCalls nodes;
   private final NodeAgent agent;
   private final Registration registration;
-  private final AtomicBoolean wakeIsDue = new AtomicBoolean();
-  private final CompletableFuture<Dismissal> dismissed = new CompletableFuture<>();
+  private final AtomicBoolean wakePending = new AtomicBoolean();
+  private final CompletableFuture<NodeStopReason> stopRequested = new CompletableFuture<>();
 
   // Confined to the serial executor's thread.
   private Map<Integer, String> addresses = Map.of();
 
   /** The driver's router. Created lazily, because most nodes never lead the metadata group. */
-  private @Nullable Router ownRouter;
+  private @Nullable Router driverRouter;
 
-  private @Nullable GrpcConnections ownConnections;
+  private @Nullable GrpcConnections driverConnections;
   private @Nullable LockResolver resolver;
 
   ControlPlane(
       ClusterConfig file,
       ClusterConfig.Node self,
-      NodeFolder folder,
+      NodeDirectory directory,
       RaftNode node,
       HostedGroups groups,
-      LayoutFollower known,
+      LayoutTracker layoutTracker,
       Network network,
       GrpcTransport transport,
-      UnaryOperator<GroupCalls> faults,
-      MoveListener moves,
-      PlacementListener steps) {
-    this.steps = steps;
-    this.moves = moves;
-    this.faults = faults;
+      UnaryOperator<GroupCalls> faultInjector,
+      MoveListener moveListener,
+      PlacementListener placementListener) {
+    this.placementListener = placementListener;
+    this.moveListener = moveListener;
+    this.faultInjector = faultInjector;
     this.file = file;
-    this.isMigrated = folder.level().format() == Levels.V0_2;
+    this.isMigrated = directory.level().format() == Levels.V0_2;
     this.node = node;
     this.groups = groups;
-    this.known = known;
+    this.layoutTracker = layoutTracker;
     this.network = network;
     this.transport = transport;
     ThreadTimer timer = resources.add(new ThreadTimer("meta-timer"));
     environment = new RouterEnvironment(System::nanoTime, timer, new SecureRandom());
     GrpcConnections connections =
-        resources.add(connections(NodeClient.Options.of(file.clusterId()).forInternal()));
-    router = router(connections);
+        resources.add(newConnections(NodeClient.Options.of(file.clusterId()).forInternal()));
+    router = newRouter(connections);
     meta = MetaStore.of(router.groups(), router, environment).orElseThrow();
-    store = StateStore.in(meta);
+    store = StateStore.backedBy(meta);
     nodes = new AdminNodeCalls(resources.add(new GrpcClusterAdmin(network)));
-    serial = serialThread(self.name());
+    serial = newSerialExecutor(self.name());
     agent = new NodeAgent(this, metaId(), Set.copyOf(self.joins()), store, environment, serial);
     NodeSpec record =
-        FileLayout.spec(self).toBuilder()
-            .setIncarnation(folder.incarnation())
+        FileLayout.nodeSpec(self).toBuilder()
+            .setIncarnation(directory.incarnation())
             .setSet(file.tuning().nodeSet())
             .build();
-    registration = new Registration(record, store, nodes, timer, serial, dismissed);
-    known.state().ifPresent(state -> serial.execute(() -> connect(state)));
+    registration = new Registration(record, store, nodes, timer, serial, stopRequested);
+    layoutTracker.state().ifPresent(state -> serial.execute(() -> updatePeers(state)));
     resources.add(
         meta.follow(
             StateKeys.PREFIX,
             new GenerationCheck(
                 self.name(),
-                folder.level(),
-                () -> known.state().map(ClusterState::revision).orElse(0L),
-                dismissed::complete,
-                known.follow(
+                directory.level(),
+                () -> layoutTracker.state().map(ClusterState::revision).orElse(0L),
+                stopRequested::complete,
+                layoutTracker.follow(
                     store,
                     state -> {
-                      folder.follow(state.level());
+                      directory.recordFeatureLevel(state.level());
                       serial.execute(() -> update(state));
                     }))));
-    RemovalCheck removal = new RemovalCheck(file.clusterId(), self.id(), folder.incarnation());
+    RemovalCheck removal = new RemovalCheck(file.clusterId(), self.id(), directory.incarnation());
     resources.add(
         new LayoutRefresh(
             router,
             file.grpcAddresses().values(),
             network,
             environment,
-            answer -> {
-              if (removal.isRemovedIn(answer)) {
-                dismissed.complete(Registration.removal(self.name()));
+            response -> {
+              if (removal.isRemovedIn(response)) {
+                stopRequested.complete(Registration.removedReason(self.name()));
               }
             }));
   }
@@ -177,7 +177,7 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
    * Creates the single-threaded executor. The unbounded queue stays short, because each task
    * completes a call or a timer that the thread itself started.
    */
-  private Executor serialThread(String name) {
+  private Executor newSerialExecutor(String name) {
     ThreadPoolExecutor thread =
         new ThreadPoolExecutor(
             1,
@@ -197,47 +197,47 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
   }
 
   private int metaId() {
-    return known.current().config().meta().id();
+    return layoutTracker.current().config().meta().id();
   }
 
-  private GrpcConnections connections(NodeClient.Options options) {
+  private GrpcConnections newConnections(NodeClient.Options options) {
     return new GrpcConnections(Map.of(), options, network);
   }
 
-  private Router router(GrpcConnections connections) {
-    Router made =
+  private Router newRouter(GrpcConnections connections) {
+    Router created =
         new Router(
-            known.current().layout(),
+            layoutTracker.current().layout(),
             connections,
             environment,
             RouterOptions.defaults(),
             RouterEvents.NONE);
-    teach(made);
-    return made;
+    updateRouter(created);
+    return created;
   }
 
-  private void teach(Router learner) {
-    CurrentLayout current = known.current();
-    learner.learn(current.layout());
-    LayoutRefresh.teach(learner, current.message());
+  private void updateRouter(Router target) {
+    CurrentLayout current = layoutTracker.current();
+    target.learn(current.layout());
+    LayoutRefresh.updateRouter(target, current.message());
   }
 
   private void update(ClusterState state) {
-    for (Router each : ownRouter == null ? List.of(router) : List.of(router, ownRouter)) {
+    for (Router each : driverRouter == null ? List.of(router) : List.of(router, driverRouter)) {
       if (!state.addresses().equals(addresses)) {
         // Without this call, a router would keep its initial node addresses.
-        each.rediscovered(known.current().layout());
+        each.onRediscovered(layoutTracker.current().layout());
       }
-      teach(each);
+      updateRouter(each);
     }
-    connect(state);
+    updatePeers(state);
     node.budget().setFloorPercent(PlacementSettings.of(state.placement()).backgroundPercent());
     agent.update(state);
     registration.update(state);
   }
 
-  private void connect(ClusterState state) {
-    transport.refuse(RemovalCheck.removedIn(state));
+  private void updatePeers(ClusterState state) {
+    transport.refuseRemovedNodes(RemovalCheck.removedIncarnations(state));
     if (!state.addresses().equals(addresses)) {
       addresses = state.addresses();
       node.setRegisteredAddresses(addresses);
@@ -245,7 +245,7 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
   }
 
   /** Connects the node's backup services to the metadata group. */
-  void serve(NodeBackups backups) {
+  void connectBackups(NodeBackups backups) {
     resources.add(backups.connect(metaId(), meta, environment, network));
   }
 
@@ -253,7 +253,7 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
    * Starts the node's lock resolver, which sends ordinary client commands, as a transaction
    * coordinator does.
    */
-  void resolve(LockResolver.Node locks) {
+  void startLockResolver(LockResolver.Node locks) {
     serial.execute(() -> {
       resolver =
           new LockResolver(
@@ -266,12 +266,12 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
    * Fetches another node's status. The result is empty if that node is unknown or does not respond.
    */
   CompletableFuture<Optional<NodeStatus>> statusOf(int other) {
-    return known
+    return layoutTracker
         .current()
         .config()
-        .known(other)
+        .findNode(other)
         .map(ClusterConfig.Node::grpcAddress)
-        .or(() -> known.state().map(state -> state.addresses().get(other)))
+        .or(() -> layoutTracker.state().map(state -> state.addresses().get(other)))
         .map(address -> nodes.status(other, address))
         .orElseGet(() -> CompletableFuture.completedFuture(Optional.empty()));
   }
@@ -280,15 +280,15 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
    * Returns a future that completes when the cluster has removed or rejected this node, which must
    * then stop.
    */
-  CompletableFuture<Dismissal> dismissed() {
-    return dismissed;
+  CompletableFuture<NodeStopReason> stopRequested() {
+    return stopRequested;
   }
 
   @Override
   public void accept(NodeEvent event) {
-    if (NodeAgent.isWokenBy(event) && wakeIsDue.compareAndSet(false, true)) {
+    if (NodeAgent.shouldWakeOn(event) && wakePending.compareAndSet(false, true)) {
       serial.execute(() -> {
-        wakeIsDue.set(false);
+        wakePending.set(false);
         agent.wake();
       });
     }
@@ -296,7 +296,7 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
 
   @Override
   public CompletableFuture<NodeStatus> status() {
-    return node.handler().status(false).orTimeout(ANSWER_SECONDS, TimeUnit.SECONDS);
+    return node.handler().status(false).orTimeout(STATUS_TIMEOUT_SECONDS, TimeUnit.SECONDS);
   }
 
   @Override
@@ -306,7 +306,7 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
 
   @Override
   public CompletableFuture<?> open(ReplicaPlan.Open replica, ClusterState state) {
-    return node.openReplica(groups.of(replica, state));
+    return node.openReplica(groups.specFor(replica, state));
   }
 
   @Override
@@ -314,7 +314,7 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
     return node.deleteReplica(replica.group(), replica.incarnation())
         .thenAccept(deleted -> {
           if (deleted) {
-            groups.deleted(replica.group());
+            groups.onDeleted(replica.group());
           }
         });
   }
@@ -329,14 +329,16 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
    * because it is more recent if the group has lost its data.
    */
   @Override
-  public CompletableFuture<?> found() {
-    MetaFounding founding = new MetaFounding(command -> node.propose(metaId(), command));
-    return known
+  public CompletableFuture<?> bootstrapClusterState() {
+    MetaBootstrap bootstrap = new MetaBootstrap(command -> node.propose(metaId(), command));
+    return layoutTracker
         .state()
-        .map(founding::restore)
+        .map(bootstrap::restore)
         .orElseGet(() ->
-            founding.found(
-                isMigrated ? FileLayout.genesisOfExisting(file) : FileLayout.genesis(file)))
+            bootstrap.bootstrap(
+                isMigrated
+                    ? FileLayout.initialStateForExistingData(file)
+                    : FileLayout.initialState(file)))
         .thenAccept(written -> {
           if (written) {
             LOG.info("event=layout-written");
@@ -346,20 +348,21 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
 
   @Override
   public ClusterDriver newDriver() {
-    if (ownRouter == null) {
+    if (driverRouter == null) {
       GrpcConnections connections =
-          connections(NodeClient.Options.of(file.clusterId()).forControl());
-      ownConnections = connections;
-      ownRouter = router(connections);
+          newConnections(NodeClient.Options.of(file.clusterId()).forControl());
+      driverConnections = connections;
+      driverRouter = newRouter(connections);
     }
     return new ClusterDriver(
         store,
-        faults.apply(new RouterGroupCalls(ownRouter)),
+        faultInjector.apply(new RouterGroupCalls(driverRouter)),
         nodes,
         environment,
         serial,
-        new MoveOptions(System::currentTimeMillis, MoveSettings.DEFAULT, moves),
-        new PlacementOptions(file.tuning().firstPlacement(), HealthSettings.DEFAULT, steps));
+        new MoveOptions(System::currentTimeMillis, MoveSettings.DEFAULT, moveListener),
+        new PlacementOptions(
+            file.tuning().initialPlacement(), HealthSettings.DEFAULT, placementListener));
   }
 
   @Override
@@ -369,8 +372,8 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
       if (resolver != null) {
         resolver.close();
       }
-      if (ownConnections != null) {
-        ownConnections.close();
+      if (driverConnections != null) {
+        driverConnections.close();
       }
     });
     resources.close();

@@ -21,18 +21,18 @@ record GenerationCheck(
     String node,
     NodeLevel identity,
     LongSupplier knownRevision,
-    Consumer<Dismissal> dismiss,
+    Consumer<NodeStopReason> stopNode,
     Consumer<MetaCopy> next)
     implements Consumer<MetaCopy> {
 
   @Override
   public void accept(MetaCopy copy) {
     long generation = ClusterState.generationOf(copy);
-    if (join(generation)) {
+    if (tryJoin(generation)) {
       next.accept(copy);
     } else if (generation != 0 && copy.revision() > knownRevision.getAsLong()) {
-      dismiss.accept(
-          new Dismissal(
+      stopNode.accept(
+          new NodeStopReason(
               false,
               ("The cluster was restored from a backup, and %s has data from before that. Keep its"
                       + " folder if you need those writes. With an empty folder it joins again.")
@@ -40,7 +40,7 @@ record GenerationCheck(
     }
   }
 
-  private boolean join(long generation) {
+  private boolean tryJoin(long generation) {
     try {
       return generation == identity.generation() || identity.joinGeneration(generation);
     } catch (IOException e) {

@@ -17,8 +17,8 @@ import dev.flotilla.raft.env.NodeIdentityFile;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.layout.CurrentLayout;
 import dev.flotilla.server.layout.FileLayout;
-import dev.flotilla.server.layout.LayoutFollower;
-import dev.flotilla.server.upgrade.NodeFolder;
+import dev.flotilla.server.layout.LayoutTracker;
+import dev.flotilla.server.upgrade.NodeDirectory;
 import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
@@ -58,9 +58,9 @@ public final class HostedGroups {
    * data. A member thus stays in its group even if {@code --join} is omitted at a restart.
    */
   static List<ClusterConfig.Group> hostedBy(ClusterConfig config, ClusterConfig.Node self) {
-    List<ClusterConfig.Group> named = config.groupsOf(self);
+    List<ClusterConfig.Group> assigned = config.groupsOf(self);
     return config.groups().stream()
-        .filter(group -> named.contains(group) || hasData(group, self))
+        .filter(group -> assigned.contains(group) || hasData(group, self))
         .toList();
   }
 
@@ -68,9 +68,10 @@ public final class HostedGroups {
    * Returns the bootstrapped groups in which the node is a member but has no data. The node waits
    * for the other members to send the data.
    */
-  public static List<ClusterConfig.Group> lostBy(ClusterConfig config, ClusterConfig.Node self) {
+  public static List<ClusterConfig.Group> withMissingData(
+      ClusterConfig config, ClusterConfig.Node self) {
     // Data format 1 had only KV groups. The migration bootstraps the others, so they are not lost.
-    boolean migrates = NodeFolder.formatOf(config, self) == NodeIdentityFile.FORMAT_1;
+    boolean migrates = NodeDirectory.formatOf(config, self) == NodeIdentityFile.FORMAT_1;
     return (migrates ? config.groups(GroupKind.KV) : config.groups())
         .stream()
             .filter(group -> !config.bootstrap() && group.nodes().contains(self.id()))
@@ -82,8 +83,8 @@ public final class HostedGroups {
     return Files.isDirectory(self.directory().resolve("groups/g" + group.id()));
   }
 
-  List<ReplicaSpec> atStart(LayoutFollower known) {
-    CurrentLayout current = known.current();
+  List<ReplicaSpec> startupReplicas(LayoutTracker layoutTracker) {
+    CurrentLayout current = layoutTracker.current();
     for (ClusterConfig.Group group : file.groupsOf(self)) {
       if (current.layout().group(group.id()).isEmpty()) {
         LOG.warn(
@@ -93,19 +94,21 @@ public final class HostedGroups {
             group.name());
       }
     }
-    Optional<ClusterState> state = known.state().filter(found -> found.level() >= Levels.V0_2);
+    Optional<ClusterState> state =
+        layoutTracker.state().filter(found -> found.level() >= Levels.V0_2);
     List<ReplicaSpec> replicas = new ArrayList<>();
     for (ClusterConfig.Group group : hostedBy(current.config(), self)) {
       GroupSpec spec = state.map(found -> found.specs().get(group.id())).orElse(null);
       if (spec != null && spec.getFoundersCount() > 0) {
-        replicas.add(of(ReplicaPlan.opening(spec, self.id(), incarnation), state.orElseThrow()));
+        replicas.add(
+            specFor(ReplicaPlan.planOpen(spec, self.id(), incarnation), state.orElseThrow()));
       } else {
         Settings settings =
             state.map(ClusterState::settings).orElseGet(() -> FileLayout.settings(file.tuning()));
         replicas.add(
             spec(
                 group,
-                foundersInFile(group.id()),
+                initialVotersInFile(group.id()),
                 file.bootstrap(),
                 current.layout().slots(),
                 settings));
@@ -114,7 +117,7 @@ public final class HostedGroups {
     return replicas;
   }
 
-  ReplicaSpec of(ReplicaPlan.Open replica, ClusterState state) {
+  ReplicaSpec specFor(ReplicaPlan.Open replica, ClusterState state) {
     GroupKind kind = Layout.view(GroupLayout.newBuilder().setKind(replica.kind()).build()).kind();
     return spec(
         new ClusterConfig.Group(replica.group(), replica.name(), kind, 0, replica.founders()),
@@ -129,7 +132,7 @@ public final class HostedGroups {
    * restore or recovery). The seed names the voters, and its snapshot contains the slots and
    * settings.
    */
-  ReplicaSpec of(Seed seed, CurrentLayout current) {
+  ReplicaSpec specFor(Seed seed, CurrentLayout current) {
     GroupKind kind = Layout.view(GroupLayout.newBuilder().setKind(seed.getKind()).build()).kind();
     return spec(
         new ClusterConfig.Group(seed.getGroup(), seed.getName(), kind, 0, seed.getVotersList()),
@@ -143,7 +146,7 @@ public final class HostedGroups {
    * Returns the group's initial voters from the cluster file, or an empty list if this node is not
    * among them. A node that joins later learns the membership from the group.
    */
-  private List<Integer> foundersInFile(int id) {
+  private List<Integer> initialVotersInFile(int id) {
     return file.groups().stream()
         .filter(group -> group.id() == id && group.nodes().contains(self.id()))
         .flatMap(group -> group.nodes().stream())
@@ -152,20 +155,20 @@ public final class HostedGroups {
 
   private ReplicaSpec spec(
       ClusterConfig.Group group,
-      List<Integer> founders,
+      List<Integer> initialVoters,
       boolean isNew,
       SlotTable slots,
       Settings settings) {
     return new ReplicaSpec(
         group.id(),
         group.name(),
-        Membership.ofVoters(new TreeSet<>(founders)),
+        Membership.ofVoters(new TreeSet<>(initialVoters)),
         isNew,
         file.tuning().maxCommandBytes(group.kind()),
-        machines.of(group, slots, KvSettings.of(settings)));
+        machines.factoryFor(group, slots, KvSettings.of(settings)));
   }
 
-  void deleted(int group) {
-    machines.forget(group);
+  void onDeleted(int group) {
+    machines.remove(group);
   }
 }

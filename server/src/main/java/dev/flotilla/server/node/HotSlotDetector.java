@@ -18,10 +18,10 @@ import java.util.function.Supplier;
 final class HotSlotDetector {
   static final long WINDOW_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  private final Supplier<Map<Integer, SlotSampler.Busiest>> samples;
+  private final Supplier<Map<Integer, SlotSampler.BusiestSlot>> samples;
   private final RouterEnvironment environment;
-  private final PeriodicTask judging;
-  private volatile List<HotSlotReport> hot = List.of();
+  private final PeriodicTask detectionTask;
+  private volatile List<HotSlotReport> hotSlots = List.of();
 
   /**
    * Creates a detector.
@@ -29,10 +29,10 @@ final class HotSlotDetector {
    * @param samples supplies each group's busiest slot since the previous call, by group id
    */
   HotSlotDetector(
-      Supplier<Map<Integer, SlotSampler.Busiest>> samples, RouterEnvironment environment) {
+      Supplier<Map<Integer, SlotSampler.BusiestSlot>> samples, RouterEnvironment environment) {
     this.samples = samples;
     this.environment = environment;
-    this.judging = environment.task("hot-slots");
+    this.detectionTask = environment.task("hot-slots");
   }
 
   /** Starts the periodic detection, which runs until the timer is closed. */
@@ -44,12 +44,13 @@ final class HotSlotDetector {
             .after(
                 WINDOW_NANOS,
                 () -> {
-                  judging.run(() -> judge((environment.ticker().nanoTime() - startNanos) / 1e9));
+                  detectionTask.run(
+                      () -> detect((environment.ticker().nanoTime() - startNanos) / 1e9));
                   start();
                 });
   }
 
-  private void judge(double seconds) {
+  private void detect(double seconds) {
     List<HotSlotReport> found = new ArrayList<>();
     samples
         .get()
@@ -65,17 +66,18 @@ final class HotSlotDetector {
                     .build());
           }
         });
-    hot = List.copyOf(found);
+    hotSlots = List.copyOf(found);
   }
 
   /** Returns the hot slots of the last window. May be called from any thread. */
-  List<HotSlotReport> hot() {
-    return hot;
+  List<HotSlotReport> hotSlots() {
+    return hotSlots;
   }
 
   /** Adds a sharded group's hot slot gauges to a page that carries the group's label. */
   void addTo(MetricsPage page, int group) {
-    HotSlotReport slot = hot.stream().filter(it -> it.getGroup() == group).findFirst().orElse(null);
+    HotSlotReport slot =
+        hotSlots.stream().filter(it -> it.getGroup() == group).findFirst().orElse(null);
     page.gauge(
         "kv_hot_slot",
         "The number of the group's hot slot; -1 without one.",

@@ -58,12 +58,12 @@ final class HttpPort implements AutoCloseable {
   static final int MAX_CONNECTIONS = 64;
 
   /** The maximum number of concurrent requests; {@link #isProbe probes} are exempt. */
-  static final int MAX_BUSY = 32;
+  static final int MAX_ACTIVE_REQUESTS = 32;
 
   private static final int MAX_REQUEST_BYTES = 64 << 10;
 
   /** The maximum number of connections that hold a long line or a large value in memory. */
-  static final int MAX_LARGE = 4;
+  static final int MAX_LARGE_BUFFERS = 4;
 
   /** The time after which any connection is closed, even if the client never reads the response. */
   private static final Duration MAX_CONNECTION_TIME = Duration.ofSeconds(60);
@@ -95,16 +95,16 @@ final class HttpPort implements AutoCloseable {
       return new Response(status, "application/json", Json.text(document) + "\n", Map.of());
     }
 
-    Response with(String header, String value) {
+    Response withHeader(String header, String value) {
       return new Response(status, contentType, body, Map.of(header, value));
     }
   }
 
-  private final Function<Request, Response> pages;
+  private final Function<Request, Response> handler;
   private final LineProtocol commands;
   private final Duration requestTimeout;
   private final NodeHttpAccess access;
-  private final SiteCheck site;
+  private final SiteCheck siteCheck;
   private final EventLoopGroup loop;
   private final ExecutorService workers;
   private final Channel server;
@@ -112,10 +112,10 @@ final class HttpPort implements AutoCloseable {
   /** The connections without a complete request, oldest first. Confined to the event loop. */
   private final Set<Channel> waiting = new LinkedHashSet<>();
 
-  private final Semaphore large = new Semaphore(MAX_LARGE);
+  private final Semaphore largeBufferPermits = new Semaphore(MAX_LARGE_BUFFERS);
 
   /** The number of requests in progress. Confined to the event loop. */
-  private int busy;
+  private int activeRequests;
 
   /**
    * Binds the address and starts serving.
@@ -123,24 +123,24 @@ final class HttpPort implements AutoCloseable {
    * @param name the prefix of the thread names
    * @param requestTimeout the time limit for receiving an HTTP request; does not apply to line
    *     commands, which may be typed by hand
-   * @param pages handles HTTP requests, each on a separate thread
+   * @param handler handles HTTP requests, each on a separate thread
    * @param access provides TLS and identifies callers
-   * @param site rejects cross-site requests
+   * @param siteCheck rejects cross-site requests
    */
   HttpPort(
       String name,
       InetSocketAddress listen,
       Duration requestTimeout,
-      Function<Request, Response> pages,
+      Function<Request, Response> handler,
       LineProtocol commands,
       NodeHttpAccess access,
-      SiteCheck site)
+      SiteCheck siteCheck)
       throws IOException {
-    this.pages = pages;
+    this.handler = handler;
     this.commands = commands;
     this.requestTimeout = requestTimeout;
     this.access = access;
-    this.site = site;
+    this.siteCheck = siteCheck;
     workers =
         Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name(name + "-http-", 0).factory());
     // A dedicated event loop keeps probes working while the Raft transport's loops are busy.
@@ -175,14 +175,16 @@ final class HttpPort implements AutoCloseable {
   }
 
   private void accept(Channel connection) {
-    if (waiting.size() + busy >= MAX_CONNECTIONS) {
+    if (waiting.size() + activeRequests >= MAX_CONNECTIONS) {
       (waiting.isEmpty() ? connection : waiting.iterator().next()).close();
     }
     waiting.add(connection);
     connection.closeFuture().addListener(closed -> waiting.remove(connection));
     closeAfter(connection, MAX_CONNECTION_TIME, () -> true);
-    access.encrypt(connection);
-    connection.pipeline().addLast(new FirstLine(commands.maxLineBytes(), new Protocols()));
+    access.addTlsHandler(connection);
+    connection
+        .pipeline()
+        .addLast(new FirstLineDecoder(commands.maxLineBytes(), new ProtocolListener()));
   }
 
   private static void closeAfter(Channel connection, Duration delay, BooleanSupplier condition) {
@@ -196,60 +198,62 @@ final class HttpPort implements AutoCloseable {
     connection.closeFuture().addListener(closed -> timer.cancel(false));
   }
 
-  private final class Protocols implements FirstLine.Listener {
+  private final class ProtocolListener implements FirstLineDecoder.Listener {
     @Override
-    public void http(Channel connection) {
+    public void onHttp(Channel connection) {
       closeAfter(connection, requestTimeout, () -> waiting.contains(connection));
       connection
           .pipeline()
           .addLast(
-              new HttpServerCodec(), new HttpObjectAggregator(MAX_REQUEST_BYTES), new Connection());
+              new HttpServerCodec(),
+              new HttpObjectAggregator(MAX_REQUEST_BYTES),
+              new HttpRequestHandler());
     }
 
     @Override
-    public void command(Channel connection, ByteString line) {
-      if (!access.caller(connection).mayCommand()) {
+    public void onCommand(Channel connection, ByteString line) {
+      if (!access.caller(connection).mayUseLineProtocol()) {
         write(connection, LineProtocol.denied());
-      } else if (busy >= MAX_BUSY) {
+      } else if (activeRequests >= MAX_ACTIVE_REQUESTS) {
         write(connection, LineProtocol.tooManyRequests());
       } else if (waiting.remove(connection)) {
-        beginAnswer(connection);
+        beginRequest(connection);
         // Encode on the event loop, so that a large value does not block the node's thread.
         commands
-            .answer(line, () -> acquireLarge(connection))
-            .thenAcceptAsync(answer -> write(connection, answer), connection.eventLoop());
+            .execute(line, () -> acquireLarge(connection))
+            .thenAcceptAsync(response -> write(connection, response), connection.eventLoop());
       }
     }
 
     @Override
-    public void refused(Channel connection, Map<String, ?> reason) {
+    public void onRejected(Channel connection, Map<String, ?> reason) {
       write(connection, reason);
     }
 
     @Override
     public boolean reserveLargeBuffer(Channel connection) {
-      return access.caller(connection).mayCommand() && acquireLarge(connection);
+      return access.caller(connection).mayUseLineProtocol() && acquireLarge(connection);
     }
 
     private boolean acquireLarge(Channel connection) {
-      boolean acquired = large.tryAcquire();
+      boolean acquired = largeBufferPermits.tryAcquire();
       if (acquired) {
-        connection.closeFuture().addListener(closed -> large.release());
+        connection.closeFuture().addListener(closed -> largeBufferPermits.release());
       }
       return acquired;
     }
 
-    private void write(Channel connection, Map<String, ?> answer) {
-      String line = Json.text(answer) + "\n";
+    private void write(Channel connection, Map<String, ?> response) {
+      String line = Json.text(response) + "\n";
       connection
           .writeAndFlush(Unpooled.copiedBuffer(line, StandardCharsets.UTF_8))
           .addListener(ChannelFutureListener.CLOSE);
     }
   }
 
-  private void beginAnswer(Channel connection) {
-    busy++;
-    connection.closeFuture().addListener(closed -> busy--);
+  private void beginRequest(Channel connection) {
+    activeRequests++;
+    connection.closeFuture().addListener(closed -> activeRequests--);
   }
 
   /** Returns whether the path is a health probe, which is served even under overload. */
@@ -270,7 +274,7 @@ final class HttpPort implements AutoCloseable {
     loop.shutdownGracefully(0, 1, TimeUnit.SECONDS);
   }
 
-  private final class Connection extends SimpleChannelInboundHandler<FullHttpRequest> {
+  private final class HttpRequestHandler extends SimpleChannelInboundHandler<FullHttpRequest> {
     @Override
     protected void channelRead0(ChannelHandlerContext context, FullHttpRequest message) {
       Channel connection = context.channel();
@@ -282,14 +286,14 @@ final class HttpPort implements AutoCloseable {
         return;
       }
       try {
-        site.check(message);
+        siteCheck.check(message);
       } catch (HttpProblem e) {
         write(connection, Response.text(e.status(), e.detail()));
         return;
       }
       String[] target = message.uri().split("\\?", 2);
-      if (busy >= MAX_BUSY && !isProbe(target[0])) {
-        write(connection, Response.text(503, "too many requests").with("Retry-After", "1"));
+      if (activeRequests >= MAX_ACTIVE_REQUESTS && !isProbe(target[0])) {
+        write(connection, Response.text(503, "too many requests").withHeader("Retry-After", "1"));
         return;
       }
       Request request =
@@ -299,8 +303,8 @@ final class HttpPort implements AutoCloseable {
               target.length == 1 ? "" : target[1].replace("%2C", ","),
               connection.remoteAddress(),
               access.caller(connection));
-      beginAnswer(connection);
-      workers.execute(() -> write(connection, pages.apply(request)));
+      beginRequest(connection);
+      workers.execute(() -> write(connection, handler.apply(request)));
     }
 
     private void write(Channel connection, Response response) {

@@ -44,12 +44,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class LineProtocol {
   private static final int TIMEOUT_MILLIS = 5_000;
-  private static final Map<String, String> DONE = Map.of("status", "OK");
+  private static final Map<String, String> OK = Map.of("status", "OK");
 
   /** The delay before retrying a request whose slot is migrating. */
-  private static final long PAUSE_MILLIS = 10;
+  private static final long RETRY_DELAY_MILLIS = 10;
 
-  private static final int MAX_REFUSAL_BYTES = 1_024;
+  private static final int MAX_REJECTION_BYTES = 1_024;
 
   private final Supplier<CurrentLayout> layout;
   private final ClusterConfig.Node self;
@@ -86,24 +86,24 @@ final class LineProtocol {
    *
    * @param reserveMemory reserves memory for reading a large value; returns false if none is free
    */
-  CompletableFuture<Map<String, ?>> answer(ByteString line, BooleanSupplier reserveMemory) {
+  CompletableFuture<Map<String, ?>> execute(ByteString line, BooleanSupplier reserveMemory) {
     if (!line.isValidUtf8()) {
-      return refused("BAD_REQUEST", "expected text in UTF-8");
+      return reject("BAD_REQUEST", "expected text in UTF-8");
     }
-    String[] words = line.toStringUtf8().split(" ", 3);
-    String verb = words[0].toUpperCase(Locale.ROOT);
+    String[] args = line.toStringUtf8().split(" ", 3);
+    String verb = args[0].toUpperCase(Locale.ROOT);
     boolean set = verb.equals("SET");
     boolean get = verb.equals("GET");
-    if (!(set || get || verb.equals("DELETE")) || words.length != (set ? 3 : 2)) {
-      return refused("BAD_REQUEST", "expected SET key value, GET key or DELETE key");
+    if (!(set || get || verb.equals("DELETE")) || args.length != (set ? 3 : 2)) {
+      return reject("BAD_REQUEST", "expected SET key value, GET key or DELETE key");
     }
-    ByteString key = ByteString.copyFromUtf8(words[1]);
-    ByteString value = set ? ByteString.copyFromUtf8(words[2]) : ByteString.EMPTY;
+    ByteString key = ByteString.copyFromUtf8(args[1]);
+    ByteString value = set ? ByteString.copyFromUtf8(args[2]) : ByteString.EMPTY;
     if (key.isEmpty()) {
-      return refused("BAD_REQUEST", "the key is empty");
+      return reject("BAD_REQUEST", "the key is empty");
     }
     if (key.size() > limits.keyBytes() || value.size() > limits.maxValueBytes()) {
-      return refused(
+      return reject(
           "TOO_LARGE",
           "a key has at most %d bytes and a value %d"
               .formatted(limits.keyBytes(), limits.maxValueBytes()));
@@ -118,10 +118,12 @@ final class LineProtocol {
     } else {
       command.setDelete(Delete.newBuilder().setKey(key));
     }
-    return toOwner(
+    return sendToOwner(
             key, Request.newBuilder().setCommand(command.build().toByteString()), deadlineNanos)
         .thenApply(reply ->
-            isApplied(reply) ? written(parse(CommandResult.parser(), reply)) : failed(reply));
+            isApplied(reply)
+                ? writeResponse(parse(CommandResult.parser(), reply))
+                : failureResponse(reply));
   }
 
   /**
@@ -132,14 +134,14 @@ final class LineProtocol {
       ByteString key, int maxValueBytes, BooleanSupplier reserveMemory, long deadlineNanos) {
     Get get = Get.newBuilder().setKey(key).setMaxValueBytes(maxValueBytes).build();
     ByteString query = Query.newBuilder().setGet(get).build().toByteString();
-    return toOwner(key, Request.newBuilder().setQuery(query), deadlineNanos)
+    return sendToOwner(key, Request.newBuilder().setQuery(query), deadlineNanos)
         .thenCompose(reply -> {
           if (!isApplied(reply)) {
-            return completed(failed(reply));
+            return completed(failureResponse(reply));
           }
           QueryResult result = parse(QueryResult.parser(), reply);
           if (result.getValueBytes() == 0 || maxValueBytes >= limits.maxValueBytes()) {
-            return completed(found(result));
+            return completed(readResponse(result));
           }
           return reserveMemory.getAsBoolean()
               ? read(key, limits.maxValueBytes(), reserveMemory, deadlineNanos)
@@ -150,7 +152,7 @@ final class LineProtocol {
   /**
    * Sends a request to the group that owns the key, and retries while the key's slot is migrating.
    */
-  private CompletableFuture<Reply> toOwner(
+  private CompletableFuture<Reply> sendToOwner(
       ByteString key, Request.Builder request, long deadlineNanos) {
     CurrentLayout current = layout.get();
     GroupView owner =
@@ -158,30 +160,30 @@ final class LineProtocol {
             .layout()
             .group(current.layout().slots().groupOf(Slots.of(key.toByteArray())))
             .orElseThrow();
-    Reply.Builder elsewhere =
+    Reply.Builder redirect =
         Reply.newBuilder()
             .setOutcome(Outcome.OUTCOME_NOT_APPLIED)
             .setError(ErrorCode.ERROR_CODE_NOT_LEADER);
     owner.members().stream()
         .filter(member -> member.node() != self.id())
         .findFirst()
-        .ifPresent(member -> elsewhere.getLeaderBuilder().setNode(member.node()));
-    long leftMillis = TimeUnit.NANOSECONDS.toMillis(deadlineNanos - System.nanoTime());
+        .ifPresent(member -> redirect.getLeaderBuilder().setNode(member.node()));
+    long remainingMillis = TimeUnit.NANOSECONDS.toMillis(deadlineNanos - System.nanoTime());
     return submit(
             request
                 .setGroup(owner.id())
-                .setTimeoutMillis(Math.clamp(leftMillis, 1, TIMEOUT_MILLIS)))
+                .setTimeoutMillis(Math.clamp(remainingMillis, 1, TIMEOUT_MILLIS)))
         .thenCompose(reply -> {
           if (reply.getError() == ErrorCode.ERROR_CODE_UNKNOWN_GROUP) {
-            return CompletableFuture.completedFuture(elsewhere.build());
+            return CompletableFuture.completedFuture(redirect.build());
           }
-          if (leftMillis <= PAUSE_MILLIS || !isMoving(request, reply)) {
+          if (remainingMillis <= RETRY_DELAY_MILLIS || !isMoving(request, reply)) {
             return CompletableFuture.completedFuture(reply);
           }
           return CompletableFuture.supplyAsync(
-                  () -> toOwner(key, request, deadlineNanos),
-                  CompletableFuture.delayedExecutor(PAUSE_MILLIS, TimeUnit.MILLISECONDS))
-              .thenCompose(again -> again);
+                  () -> sendToOwner(key, request, deadlineNanos),
+                  CompletableFuture.delayedExecutor(RETRY_DELAY_MILLIS, TimeUnit.MILLISECONDS))
+              .thenCompose(retry -> retry);
         });
   }
 
@@ -191,7 +193,7 @@ final class LineProtocol {
    */
   private static boolean isMoving(Request.Builder request, Reply reply) {
     // A rejection is short, so checking the size avoids parsing a large value twice.
-    if (!isApplied(reply) || reply.getResult().size() > MAX_REFUSAL_BYTES) {
+    if (!isApplied(reply) || reply.getResult().size() > MAX_REJECTION_BYTES) {
       return false;
     }
     Status status =
@@ -202,12 +204,12 @@ final class LineProtocol {
   }
 
   private CompletableFuture<Reply> submit(Request.Builder request) {
-    CompletableFuture<Reply> answer = new CompletableFuture<>();
+    CompletableFuture<Reply> future = new CompletableFuture<>();
     node.submit(
         new ClientChannel() {
           @Override
           public void reply(Reply reply) {
-            answer.complete(reply);
+            future.complete(reply);
           }
 
           @Override
@@ -216,16 +218,16 @@ final class LineProtocol {
           }
         },
         RequestBatch.newBuilder().addRequests(request.setId(1)).build());
-    return answer;
+    return future;
   }
 
   private static boolean isApplied(Reply reply) {
     return reply.getOutcome() == Outcome.OUTCOME_APPLIED;
   }
 
-  private Map<String, ?> failed(Reply reply) {
+  private Map<String, ?> failureResponse(Reply reply) {
     return reply.getError() == ErrorCode.ERROR_CODE_NOT_LEADER
-        ? notLeader(layout.get().config().known(reply.getLeader().getNode()).orElse(null))
+        ? notLeader(layout.get().config().findNode(reply.getLeader().getNode()).orElse(null))
         : error(
             reply.getError().name().replace("ERROR_CODE_", ""),
             reply.getMessage(),
@@ -240,14 +242,14 @@ final class LineProtocol {
     }
   }
 
-  private static Map<String, ?> written(CommandResult result) {
+  private static Map<String, ?> writeResponse(CommandResult result) {
     return switch (result.getStatus()) {
-      case STATUS_OK, STATUS_NOT_FOUND -> DONE;
-      default -> refusal(result.getStatus(), result.getMessage());
+      case STATUS_OK, STATUS_NOT_FOUND -> OK;
+      default -> statusError(result.getStatus(), result.getMessage());
     };
   }
 
-  private static Map<String, ?> found(QueryResult result) {
+  private static Map<String, ?> readResponse(QueryResult result) {
     return switch (result.getStatus()) {
       case STATUS_NOT_FOUND -> Json.object("value", null);
       case STATUS_OK ->
@@ -256,13 +258,15 @@ final class LineProtocol {
               : result.getValue().isValidUtf8()
                   ? Json.object("value", result.getValue().toStringUtf8())
                   : error("NOT_TEXT", "the value is not text; read it through the balancer");
-      default -> refusal(result.getStatus(), result.getMessage());
+      default -> statusError(result.getStatus(), result.getMessage());
     };
   }
 
-  private static Map<String, ?> refusal(Status status, String message) {
+  private static Map<String, ?> statusError(Status status, String message) {
     String code =
-        message.equals(ValueLimits.REFUSAL) ? "TOO_LARGE" : status.name().replace("STATUS_", "");
+        message.equals(ValueLimits.TOO_LONG_MESSAGE)
+            ? "TOO_LARGE"
+            : status.name().replace("STATUS_", "");
     return error(code, message);
   }
 
@@ -272,7 +276,7 @@ final class LineProtocol {
     return Json.object("error", "NOT_LEADER", "leader_hint", hint);
   }
 
-  private static CompletableFuture<Map<String, ?>> refused(String code, String message) {
+  private static CompletableFuture<Map<String, ?>> reject(String code, String message) {
     return completed(error(code, message));
   }
 

@@ -24,11 +24,11 @@ import org.slf4j.bridge.SLF4JBridgeHandler;
 
 /**
  * Logs to files in the data directory, so that the terminal shows only the command's output. Each
- * log keeps {@value #KEPT} rotated files of {@value #MEBIBYTES} MiB.
+ * log keeps {@value #MAX_ROTATED_FILES} rotated files of {@value #MAX_FILE_MIB} MiB.
  */
 public final class LogFiles {
-  private static final int KEPT = 5;
-  private static final int MEBIBYTES = 16;
+  private static final int MAX_ROTATED_FILES = 5;
+  private static final int MAX_FILE_MIB = 16;
 
   /**
    * The logger on which gRPC reports service failures and, as status exceptions, malformed
@@ -66,7 +66,7 @@ public final class LogFiles {
    * An appender that stops on a write error, so that the error can be detected. The default
    * appender ignores such errors.
    */
-  private static final class AuditFile extends RollingFileAppender<ILoggingEvent> {
+  private static final class AuditAppender extends RollingFileAppender<ILoggingEvent> {
     @Override
     public void openFile(String name) throws IOException {
       super.openFile(name); // creates the directory
@@ -79,9 +79,9 @@ public final class LogFiles {
    * again.
    *
    * @param level the log level of Flotilla's packages; libraries log at INFO or above
-   * @param toOutput whether to log to standard output too, as containers expect
+   * @param toStdout whether to log to standard output too, as containers expect
    */
-  public static Path start(Path directory, String name, String level, boolean toOutput)
+  public static Path start(Path directory, String name, String level, boolean toStdout)
       throws IOException {
     System.setProperty("org.springframework.boot.logging.LoggingSystem", "none");
     PrivateDirectory.create(directory);
@@ -89,12 +89,13 @@ public final class LogFiles {
     LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
     context.reset();
     RollingFileAppender<ILoggingEvent> appender =
-        file(new RollingFileAppender<>(), context, directory, name, ".log", new LogLayout());
+        startAppender(
+            new RollingFileAppender<>(), context, directory, name, ".log", new LogLayout());
     ch.qos.logback.classic.Logger audit = context.getLogger(AuditLog.LOGGER);
     audit.setAdditive(false);
     PatternLayout plain = new PatternLayout();
     plain.setPattern("%msg%n");
-    auditFile = file(new AuditFile(), context, directory, name, ".audit.jsonl", plain);
+    auditFile = startAppender(new AuditAppender(), context, directory, name, ".audit.jsonl", plain);
     audit.addAppender(auditFile);
 
     // gRPC uses java.util.logging, which would print to the terminal.
@@ -105,7 +106,7 @@ public final class LogFiles {
         context.getLogger(ch.qos.logback.classic.Logger.ROOT_LOGGER_NAME);
     root.setLevel(Level.INFO);
     root.addAppender(appender);
-    if (toOutput) {
+    if (toStdout) {
       ConsoleAppender<ILoggingEvent> console = new ConsoleAppender<>();
       console.setContext(context);
       console.setEncoder(encoder(context, new LogLayout()));
@@ -130,28 +131,28 @@ public final class LogFiles {
    * Starts the appender on {@code directory/name + suffix}. Rotated files are named {@code name.1 +
    * suffix} and so on.
    */
-  private static RollingFileAppender<ILoggingEvent> file(
+  private static RollingFileAppender<ILoggingEvent> startAppender(
       RollingFileAppender<ILoggingEvent> appender,
       LoggerContext context,
       Path directory,
       String name,
-      String ending,
+      String suffix,
       Layout<ILoggingEvent> layout) {
     appender.setContext(context);
-    appender.setFile(directory.resolve(name + ending).toString());
+    appender.setFile(directory.resolve(name + suffix).toString());
     appender.setEncoder(encoder(context, layout));
 
     FixedWindowRollingPolicy rolling = new FixedWindowRollingPolicy();
     rolling.setContext(context);
     rolling.setParent(appender);
-    rolling.setFileNamePattern(directory.resolve(name + ".%i" + ending).toString());
+    rolling.setFileNamePattern(directory.resolve(name + ".%i" + suffix).toString());
     rolling.setMinIndex(1);
-    rolling.setMaxIndex(KEPT);
+    rolling.setMaxIndex(MAX_ROTATED_FILES);
     rolling.start();
 
     SizeBasedTriggeringPolicy<ILoggingEvent> trigger = new SizeBasedTriggeringPolicy<>();
     trigger.setContext(context);
-    trigger.setMaxFileSize(new FileSize(MEBIBYTES * FileSize.MB_COEFFICIENT));
+    trigger.setMaxFileSize(new FileSize(MAX_FILE_MIB * FileSize.MB_COEFFICIENT));
     trigger.start();
 
     appender.setRollingPolicy(rolling);

@@ -49,7 +49,7 @@ record MetricsPage(
   /**
    * Returns a view of this page that attaches an additional label to the metrics added through it.
    */
-  MetricsPage with(String label, String value) {
+  MetricsPage withLabel(String label, String value) {
     return new MetricsPage(node, tags.and(label, value), registry, histograms);
   }
 

@@ -25,10 +25,10 @@ final class MoveBreakpoint {
       List.of("import", "freeze", "seal", "decide", "activate", "release", "trim");
 
   /** The longest pause, which keeps a failed test from leaving slots frozen. */
-  private static final long MAX_HOLD_SECONDS = 30;
+  private static final long MAX_PAUSE_SECONDS = 30;
 
   private String step = "";
-  private int heldGroup;
+  private int pausedGroup;
   private CompletableFuture<Boolean> released = CompletableFuture.completedFuture(true);
 
   /**
@@ -36,28 +36,28 @@ final class MoveBreakpoint {
    *
    * @return the id of the group whose step is paused, or 0 if no move has reached the step yet
    */
-  synchronized int holdAt(String wanted) {
-    if (!wanted.equals(step) || released.isDone()) {
+  synchronized int pauseAt(String newStep) {
+    if (!newStep.equals(step) || released.isDone()) {
       release();
-      step = wanted;
+      step = newStep;
       released =
           new CompletableFuture<Boolean>()
-              .completeOnTimeout(true, MAX_HOLD_SECONDS, TimeUnit.SECONDS);
+              .completeOnTimeout(true, MAX_PAUSE_SECONDS, TimeUnit.SECONDS);
     }
-    return heldGroup;
+    return pausedGroup;
   }
 
   synchronized void release() {
     step = "";
-    heldGroup = 0;
+    pausedGroup = 0;
     released.complete(true);
   }
 
-  private synchronized CompletableFuture<Boolean> pass(String reached, int group) {
+  private synchronized CompletableFuture<Boolean> awaitRelease(String reached, int group) {
     if (!reached.equals(step)) {
       return CompletableFuture.completedFuture(true);
     }
-    heldGroup = group;
+    pausedGroup = group;
     return released;
   }
 
@@ -73,9 +73,9 @@ final class MoveBreakpoint {
           int group, ByteString command, long timeoutNanos) {
         String reached = stepOf(command);
         String next = reached.equals("seal") ? "decide" : "none";
-        return pass(reached, group)
+        return awaitRelease(reached, group)
             .thenCompose(_ -> groups.command(group, command, timeoutNanos))
-            .thenCompose(answer -> pass(next, group).thenApply(_ -> answer));
+            .thenCompose(response -> awaitRelease(next, group).thenApply(_ -> response));
       }
 
       @Override

@@ -14,29 +14,29 @@ final class MoveMeters implements MoveListener {
   private final LongAdder failed = new LongAdder();
   private final LongAdder slots = new LongAdder();
   private final LongAdder bytes = new LongAdder();
-  private final LongAdder restNanos = new LongAdder();
+  private final LongAdder throttledNanos = new LongAdder();
   private final DurationStat pauses = new DurationStat();
 
   @Override
-  public void completed(Move move) {
+  public void onCompleted(Move move) {
     completed.increment();
     slots.add(move.getSlotsCount());
     bytes.add(move.getBytes());
   }
 
   @Override
-  public void failed(Move move) {
+  public void onFailed(Move move) {
     failed.increment();
   }
 
   @Override
-  public void paused(long nanos) {
+  public void onPauseEnded(long nanos) {
     pauses.record(nanos);
   }
 
   @Override
-  public void rested(long nanos) {
-    restNanos.add(nanos);
+  public void onThrottled(long nanos) {
+    throttledNanos.add(nanos);
   }
 
   void addTo(MetricsPage page) {
@@ -47,7 +47,7 @@ final class MoveMeters implements MoveListener {
     page.counter(
         "move_rest_seconds",
         "Time for which moves have waited, to leave it to clients.",
-        restNanos.sum() / 1e9);
+        throttledNanos.sum() / 1e9);
     page.timer("move_pause", "Time for which the slots of a move were frozen.", pauses);
   }
 }

@@ -6,4 +6,4 @@ package dev.flotilla.server.node;
  * @param transport simulates network partitions
  * @param moves pauses slot migrations
  */
-record NodeChaos(CuttableTransport transport, MoveBreakpoint moves) {}
+record NodeChaos(PartitionableTransport transport, MoveBreakpoint moves) {}

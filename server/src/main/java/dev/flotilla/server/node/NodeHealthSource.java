@@ -6,7 +6,7 @@ import dev.flotilla.control.cluster.GrpcHeartbeats;
 import dev.flotilla.control.health.HealthReporter;
 import dev.flotilla.control.health.HealthSettings;
 import dev.flotilla.control.health.NodeCounters;
-import dev.flotilla.control.load.LoadBoard;
+import dev.flotilla.control.load.LoadAggregator;
 import dev.flotilla.net.Network;
 import dev.flotilla.proto.client.v1.RequestBatch;
 import dev.flotilla.proto.health.v1.BalancerReport;
@@ -14,7 +14,7 @@ import dev.flotilla.proto.health.v1.HealthReport;
 import dev.flotilla.raft.NodeMetrics;
 import dev.flotilla.raft.transport.HealthSource;
 import dev.flotilla.server.config.ClusterConfig;
-import dev.flotilla.server.layout.LayoutFollower;
+import dev.flotilla.server.layout.LayoutTracker;
 import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
 import java.util.List;
@@ -32,12 +32,12 @@ final class NodeHealthSource implements HealthSource, AutoCloseable {
   private final GrpcHeartbeats heartbeats;
   private final HealthReporter reporter;
   private final HotSlotDetector hotSlots;
-  private final LoadBoard board = new LoadBoard(System::nanoTime);
-  private final DirectRequests direct;
+  private final LoadAggregator loadAggregator = new LoadAggregator(System::nanoTime);
+  private final DirectRequestCounter directRequests;
 
   NodeHealthSource(
       ClusterConfig.Node self,
-      LayoutFollower layout,
+      LayoutTracker layout,
       NodeMetrics metrics,
       StateMachines machines,
       Network network) {
@@ -46,7 +46,8 @@ final class NodeHealthSource implements HealthSource, AutoCloseable {
     RouterEnvironment environment =
         new RouterEnvironment(System::nanoTime, timer, new SplittableRandom());
     hotSlots = new HotSlotDetector(machines::takeBusiestSlots, environment);
-    direct = new DirectRequests(layout.current().config().meta().id(), System::nanoTime);
+    directRequests =
+        new DirectRequestCounter(layout.current().config().meta().id(), System::nanoTime);
     reporter =
         new HealthReporter(
             self.id(),
@@ -63,9 +64,9 @@ final class NodeHealthSource implements HealthSource, AutoCloseable {
   public Optional<HealthReport> report() {
     return Optional.of(
         reporter.report().toBuilder()
-            .addAllHotSlots(hotSlots.hot())
-            .addAllHotSlotsOfBalancers(board.hotSlots())
-            .setDirectRequestsPerSecond((float) direct.perSecond())
+            .addAllHotSlots(hotSlots.hotSlots())
+            .addAllHotSlotsOfBalancers(loadAggregator.hotSlots())
+            .setDirectRequestsPerSecond((float) directRequests.perSecond())
             .build());
   }
 
@@ -74,22 +75,24 @@ final class NodeHealthSource implements HealthSource, AutoCloseable {
   }
 
   @Override
-  public void heard(long caller, BalancerReport report) {
-    reporter.heard(caller, report);
+  public void onBalancerHeartbeat(long caller, BalancerReport report) {
+    reporter.onBalancerHeartbeat(caller, report);
   }
 
   @Override
-  public void heardDirectly(RequestBatch batch) {
-    direct.count(batch);
+  public void onDirectRequests(RequestBatch batch) {
+    directRequests.count(batch);
   }
 
-  LoadBoard board() {
-    return board;
+  LoadAggregator loadAggregator() {
+    return loadAggregator;
   }
 
   void addTo(MetricsPage page) {
     page.counter(
-        "node_direct_requests", "Requests of clients that pass no balancer.", direct.total());
+        "node_direct_requests",
+        "Requests of clients that pass no balancer.",
+        directRequests.total());
     HealthReport report = reporter.report();
     page.gauge(
         "node_paused_ratio",

@@ -57,11 +57,11 @@ public final class NodeHttp implements AutoCloseable {
   private final CatchUpCheck catchUp;
   private final Supplier<CurrentLayout> layout;
   private final ClusterConfig.Node self;
-  private final Map<String, Route> reads;
-  private final Map<String, Route> writes;
+  private final Map<String, Route> getRoutes;
+  private final Map<String, Route> postRoutes;
 
   private interface Route {
-    Response answer(Request request)
+    Response handle(Request request)
         throws ExecutionException, InterruptedException, TimeoutException;
   }
 
@@ -87,24 +87,24 @@ public final class NodeHttp implements AutoCloseable {
     this.layout = layout;
     this.self = self;
     ClusterConfig config = layout.get().config().with(self);
-    this.reads =
+    this.getRoutes =
         Map.of(
             "/livez", _ -> text(200, "ok"),
-            "/readyz", _ -> ready(status(false)),
+            "/readyz", _ -> readiness(status(false)),
             "/raft/status", this::raftStatus,
-            "/status", _ -> json(200, documents().status(status(false))),
-            "/cluster", _ -> json(200, documents().cluster(status(false))),
+            "/status", _ -> json(200, statusJson().status(status(false))),
+            "/cluster", _ -> json(200, statusJson().cluster(status(false))),
             "/metrics", _ -> metrics(StatusMeters.scrape(status(false)) + meters.get()));
-    this.writes =
+    this.postRoutes =
         chaos == null
             ? Map.of("/step-down", this::stepDown)
             : Map.of(
                 "/step-down",
                 this::stepDown,
                 "/chaos/partition",
-                request -> cut(layout.get().config(), chaos.transport(), request.query()),
+                request -> partition(layout.get().config(), chaos.transport(), request.query()),
                 "/chaos/hold-move",
-                request -> holdMove(chaos.moves(), request.query()),
+                request -> pauseSlotMigration(chaos.moves(), request.query()),
                 "/chaos/heal",
                 _ -> heal(chaos));
     HostPort listen = self.http().listen();
@@ -124,7 +124,7 @@ public final class NodeHttp implements AutoCloseable {
     }
   }
 
-  private StatusJson documents() {
+  private StatusJson statusJson() {
     return new StatusJson(layout.get().config(), self);
   }
 
@@ -137,30 +137,30 @@ public final class NodeHttp implements AutoCloseable {
     server.close();
   }
 
-  private static Response problem(int status, String message) {
+  private static Response errorResponse(int status, String message) {
     return json(status, Json.object("status", status, "detail", message));
   }
 
   private Response handle(Request request) {
     try {
-      return answer(request);
+      return dispatch(request);
     } catch (TimeoutException e) {
-      return problem(503, "the node did not answer in time; its loop or disk may hang");
+      return errorResponse(503, "the node did not answer in time; its loop or disk may hang");
     } catch (ExecutionException | RuntimeException e) {
       LOG.warn("node http {} failed", request.path(), e);
-      return problem(500, "the node could not answer: " + e.getMessage());
+      return errorResponse(500, "the node could not answer: " + e.getMessage());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      return problem(503, "shutting down");
+      return errorResponse(503, "shutting down");
     }
   }
 
-  private Response answer(Request request)
+  private Response dispatch(Request request)
       throws ExecutionException, InterruptedException, TimeoutException {
-    Route write = writes.get(request.path());
-    Route route = write == null ? reads.get(request.path()) : write;
+    Route write = postRoutes.get(request.path());
+    Route route = write == null ? getRoutes.get(request.path()) : write;
     if (route == null) {
-      return problem(
+      return errorResponse(
           404, "there is nothing here; try /raft/status, /status, /cluster, /readyz or /metrics");
     }
     String method = write == null ? "GET" : "POST";
@@ -169,13 +169,14 @@ public final class NodeHttp implements AutoCloseable {
       return new Response(200, "text/plain", "", Map.of("Allow", method));
     }
     if (!requestMethod.equals(method) && !(write == null && requestMethod.equals("HEAD"))) {
-      return problem(405, request.path() + " takes " + method).with("Allow", method);
+      return errorResponse(405, request.path() + " takes " + method).withHeader("Allow", method);
     }
-    String denial = request.caller().denial(write != null);
+    String denial = request.caller().denialReason(write != null);
     if (denial != null && !HttpPort.isProbe(request.path())) {
-      return problem(request.caller() == NodeHttpAccess.Caller.PLAIN_TEXT ? 400 : 403, denial);
+      return errorResponse(
+          request.caller() == NodeHttpAccess.Caller.PLAIN_TEXT ? 400 : 403, denial);
     }
-    return route.answer(request);
+    return route.handle(request);
   }
 
   private static Response metrics(String text) {
@@ -186,18 +187,19 @@ public final class NodeHttp implements AutoCloseable {
    * Partitions this node from the nodes named in a query such as {@code from=n2,n3}, or from all
    * nodes if the query is empty.
    */
-  private static Response cut(ClusterConfig config, CuttableTransport transport, String query) {
+  private static Response partition(
+      ClusterConfig config, PartitionableTransport transport, String query) {
     if (query.isEmpty()) {
-      transport.cutOff();
+      transport.partition();
       LOG.warn("event=chaos-partition from=everybody");
       return json(200, Map.of("cutOffFrom", "everybody"));
     }
     List<String> names = List.of(query.replaceFirst("^from=", "").split(",", -1));
     if (!query.startsWith("from=")
         || names.stream().map(config::node).anyMatch(Optional::isEmpty)) {
-      return problem(400, "expected from=n2,n3 with nodes of this cluster");
+      return errorResponse(400, "expected from=n2,n3 with nodes of this cluster");
     }
-    transport.cutOff(
+    transport.partition(
         names.stream()
             .map(name -> config.node(name).orElseThrow().id())
             .collect(Collectors.toSet()));
@@ -205,11 +207,11 @@ public final class NodeHttp implements AutoCloseable {
     return json(200, Map.of("cutOffFrom", query));
   }
 
-  private static Response holdMove(MoveBreakpoint moves, String query) {
+  private static Response pauseSlotMigration(MoveBreakpoint moves, String query) {
     String step = query.replaceFirst("^step=", "");
     return MoveBreakpoint.STEPS.contains(step)
-        ? json(200, Map.of("heldGroup", moves.holdAt(step)))
-        : problem(400, "expected step= with one of " + MoveBreakpoint.STEPS);
+        ? json(200, Map.of("heldGroup", moves.pauseAt(step)))
+        : errorResponse(400, "expected step= with one of " + MoveBreakpoint.STEPS);
   }
 
   private static Response heal(NodeChaos chaos) {
@@ -222,7 +224,7 @@ public final class NodeHttp implements AutoCloseable {
   private Response raftStatus(Request request)
       throws ExecutionException, InterruptedException, TimeoutException {
     boolean withHash = request.query().contains("hash=true");
-    return json(200, documents().raftStatus(status(withHash), withHash));
+    return json(200, statusJson().raftStatus(status(withHash), withHash));
   }
 
   /**
@@ -230,24 +232,25 @@ public final class NodeHttp implements AutoCloseable {
    * voter, serves keys and has caught up. With a weaker check, a rolling restart could stop the
    * next node too early and lose the quorum.
    */
-  private Response ready(NodeStatus all) {
+  private Response readiness(NodeStatus all) {
     NodeStatus status =
         all.toBuilder()
             .clearReplicas()
-            .addAllReplicas(all.getReplicasList().stream().filter(it -> !hasLeft(it)).toList())
+            .addAllReplicas(
+                all.getReplicasList().stream().filter(it -> !isRemovedFromGroup(it)).toList())
             .build();
     if (all.getReplicasCount() == 0 && !isRegistered()) {
       return text(503, "has no replica and is not registered in the cluster");
     }
     for (ReplicaStatus replica : status.getReplicasList()) {
-      String reason = whyNotReady(replica);
+      String reason = notReadyReason(replica);
       if (!reason.isEmpty()) {
-        catchUp.forget(replica.getGroup());
+        catchUp.reset(replica.getGroup());
         return text(503, replica.getGroupName() + " " + reason);
       }
     }
     return catchUp
-        .groupBehind(status)
+        .findLaggingGroup(status)
         .map(group -> text(503, group + " is catching up"))
         .orElseGet(() -> text(200, "ok"));
   }
@@ -257,7 +260,7 @@ public final class NodeHttp implements AutoCloseable {
    * keeps such a replica indefinitely. The cluster metadata must confirm the removal, because a new
    * member also considers itself removed while it replays log entries from before it joined.
    */
-  private boolean hasLeft(ReplicaStatus replica) {
+  private boolean isRemovedFromGroup(ReplicaStatus replica) {
     return replica.getMembershipStatus() == MembershipStatus.MEMBERSHIP_STATUS_REMOVED
         && layout.get().message().getGroupsList().stream()
             .filter(group -> group.getId() == replica.getGroup())
@@ -270,7 +273,7 @@ public final class NodeHttp implements AutoCloseable {
         .anyMatch(known -> known.getId() == self.id() && !known.getRemoved());
   }
 
-  private static String whyNotReady(ReplicaStatus replica) {
+  private static String notReadyReason(ReplicaStatus replica) {
     if (replica.getRole() == Role.ROLE_FAILED) {
       return "stopped itself: " + replica.getFailure();
     }
@@ -292,11 +295,11 @@ public final class NodeHttp implements AutoCloseable {
         AdminAudit.transfer(node, String.valueOf(request.remote()), all)
             .get(2 * TRANSFER_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
     if (reply.getTransfersCount() == 0) {
-      return problem(409, "this node leads no group");
+      return errorResponse(409, "this node leads no group");
     }
     boolean done =
         reply.getTransfersList().stream().allMatch(TransferLeadershipReply.Transfer::getDone);
-    return json(done ? 200 : 503, documents().transfers(reply));
+    return json(done ? 200 : 503, statusJson().transfers(reply));
   }
 
   private NodeStatus status(boolean withHash)

@@ -34,7 +34,7 @@ final class NodeHttpAccess {
   }
 
   /** Adds the TLS handler to a new connection, if TLS is configured. */
-  void encrypt(Channel connection) {
+  void addTlsHandler(Channel connection) {
     if (tls != null) {
       connection.pipeline().addLast(new TlsDetector(tls));
     }
@@ -81,21 +81,22 @@ final class NodeHttpAccess {
     PLAIN_TEXT;
 
     /** Returns the reason for denying this caller's request, or null if the request is allowed. */
-    @Nullable String denial(boolean changes) {
+    @Nullable String denialReason(boolean isMutation) {
       return switch (this) {
         case ADMIN -> null;
         case REMOTE ->
-            changes
+            isMutation
                 ? "call from the node's own machine, or set admin: any in its cluster file"
                 : null;
-        case CLIENT, READER -> changes ? NEEDS_ADMIN : null;
-        case ANONYMOUS -> changes ? NEEDS_ADMIN : "this needs a client certificate of this cluster";
+        case CLIENT, READER -> isMutation ? NEEDS_ADMIN : null;
+        case ANONYMOUS ->
+            isMutation ? NEEDS_ADMIN : "this needs a client certificate of this cluster";
         case PLAIN_TEXT -> "this port speaks https";
       };
     }
 
     /** Returns whether the caller may read and write keys through the line protocol. */
-    boolean mayCommand() {
+    boolean mayUseLineProtocol() {
       return this == ADMIN || this == REMOTE || this == CLIENT;
     }
   }

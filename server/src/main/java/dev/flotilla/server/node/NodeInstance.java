@@ -30,9 +30,9 @@ import dev.flotilla.server.config.ProcessCredentials;
 import dev.flotilla.server.config.Tuning;
 import dev.flotilla.server.layout.FileLayout;
 import dev.flotilla.server.layout.LayoutFile;
-import dev.flotilla.server.layout.LayoutFollower;
+import dev.flotilla.server.layout.LayoutTracker;
 import dev.flotilla.server.layout.MetaRules;
-import dev.flotilla.server.upgrade.NodeFolder;
+import dev.flotilla.server.upgrade.NodeDirectory;
 import dev.flotilla.tls.Credentials;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -65,7 +65,7 @@ public final class NodeInstance {
   private final RecoveryService recovery;
   private final NodeServer server;
   private final NodeHttp http;
-  private final LayoutFollower layout;
+  private final LayoutTracker layoutTracker;
   private final ControlPlane control;
   private final @Nullable Credentials credentials;
 
@@ -94,21 +94,22 @@ public final class NodeInstance {
       lock = cleanup.add(lock(self));
       NioDisk disk = new NioDisk(self.directory());
       RandomStreams random = new SystemStreams();
-      NodeFolder folder = NodeFolder.open(config, self, disk, random, shared.engines());
+      NodeDirectory directory = NodeDirectory.open(config, self, disk, random, shared.engines());
       GrpcTransport transport =
           new GrpcTransport(
-              self.id(), folder.incarnation(), config.clusterId(), network, folder.level());
+              self.id(), directory.incarnation(), config.clusterId(), network, directory.level());
       NodeChaos faults =
-          chaos ? new NodeChaos(new CuttableTransport(transport), new MoveBreakpoint()) : null;
+          chaos ? new NodeChaos(new PartitionableTransport(transport), new MoveBreakpoint()) : null;
       Optional<ClusterState> stored = LayoutFile.read(self.directory());
-      stored.ifPresent(state -> requireNotRemoved(state, self, folder));
-      layout = cleanup.add(new LayoutFollower(config, self.name(), disk, stored));
-      stored.ifPresent(state -> transport.refuse(RemovalCheck.removedIn(state)));
-      CompletableFuture<Boolean> removedLater = askWhetherRemoved(folder, network);
+      stored.ifPresent(state -> requireNotRemoved(state, self, directory));
+      layoutTracker = cleanup.add(new LayoutTracker(config, self.name(), disk, stored));
+      stored.ifPresent(
+          state -> transport.refuseRemovedNodes(RemovalCheck.removedIncarnations(state)));
+      CompletableFuture<Boolean> removedLater = checkRemovalWithPeers(directory, network);
       StateMachines stateMachines =
-          new StateMachines(self.id(), config.tuning(), shared, disk, folder.level()::level);
-      HostedGroups groups = new HostedGroups(config, self, folder.incarnation(), stateMachines);
-      List<ReplicaSpec> replicas = groups.atStart(layout);
+          new StateMachines(self.id(), config.tuning(), shared, disk, directory.level()::level);
+      HostedGroups groups = new HostedGroups(config, self, directory.incarnation(), stateMachines);
+      List<ReplicaSpec> replicas = groups.startupReplicas(layoutTracker);
       NodeEnvironment env =
           new NodeEnvironment(
               new SystemClock(), disk, faults == null ? transport : faults.transport(), random);
@@ -117,46 +118,49 @@ public final class NodeInstance {
             cleanup.add(
                 RaftNode.start(options(config, self, replicas.size()), env, replicas, fatal));
       } catch (IOException | UncheckedIOException | StateStorageException e) {
-        throw NodeFolder.refused(self, e);
+        throw NodeDirectory.startupFailure(self, e);
       }
-      folder.level().joinGenerationsWhile(node::isEmpty);
+      directory.level().allowGenerationChangeWhile(node::isEmpty);
       restore =
           cleanup.add(
               new RestoreService(
                   new Seeds(disk, self.id()),
                   node,
-                  folder.level(),
-                  seed -> groups.of(seed, layout.current())));
+                  directory.level(),
+                  seed -> groups.specFor(seed, layoutTracker.current())));
       health =
-          cleanup.add(new NodeHealthSource(self, layout, node.metrics(), stateMachines, network));
+          cleanup.add(
+              new NodeHealthSource(self, layoutTracker, node.metrics(), stateMachines, network));
       long reserveBytes = config.tuning().limits().diskReserveBytes();
       backups =
           cleanup.add(
-              new NodeBackups(node.handler(), env, node.budget(), reserveBytes, layout::state));
-      recovery = cleanup.add(new RecoveryService(node, disk, layout::state));
+              new NodeBackups(
+                  node.handler(), env, node.budget(), reserveBytes, layoutTracker::state));
+      recovery = cleanup.add(new RecoveryService(node, disk, layoutTracker::state));
       server =
           cleanup.add(
               NodeServer.start(
                   new NodeAddress(self.grpc().listen().host(), self.grpc().listen().port()),
-                  () -> layout.current().message(),
+                  () -> layoutTracker.current().message(),
                   transport,
                   node.handler(),
                   network,
                   config.adminFromAnywhere(),
-                  new MetaRules(layout.current().config().meta().id(), layout::state),
+                  new MetaRules(layoutTracker.current().config().meta().id(), layoutTracker::state),
                   health,
-                  new LoadBoardService(config.clusterId(), health.board()),
-                  backups.source(),
-                  backups.cuts(),
+                  new LoadAggregatorService(config.clusterId(), health.loadAggregator()),
+                  backups.sourceService(),
+                  backups.cutsService(),
                   recovery,
                   restore));
       SecurityMeters security = new SecurityMeters(config, credentials);
-      MoveMeters moves = new MoveMeters();
-      PlacementMeters steps = new PlacementMeters(node.handler(), System::currentTimeMillis);
-      NodeLocks locks = new NodeLocks(node.handler(), stateMachines);
+      MoveMeters moveMeters = new MoveMeters();
+      PlacementMeters placementMeters =
+          new PlacementMeters(node.handler(), System::currentTimeMillis);
+      LockResolverAdapter locks = new LockResolverAdapter(node.handler(), stateMachines);
       NodeMeters meters =
           new NodeMeters(
-              layout::current,
+              layoutTracker::current,
               self,
               node.metrics(),
               node.budget(),
@@ -165,21 +169,21 @@ public final class NodeInstance {
               network,
               security,
               health,
-              steps,
-              moves,
+              placementMeters,
+              moveMeters,
               locks);
-      ProcessMeters.begin();
+      ProcessMeters.initialize();
       // The HTTP server starts first, so health probes may arrive before the control plane exists.
-      CompletableFuture<ControlPlane> connected = new CompletableFuture<>();
+      CompletableFuture<ControlPlane> controlStarted = new CompletableFuture<>();
       CatchUpCheck catchUp =
           new CatchUpCheck(id ->
-              connected.isDone()
-                  ? connected.join().statusOf(id)
+              controlStarted.isDone()
+                  ? controlStarted.join().statusOf(id)
                   : CompletableFuture.completedFuture(Optional.empty()));
       http =
           cleanup.add(
               new NodeHttp(
-                  layout::current,
+                  layoutTracker::current,
                   self,
                   node.handler(),
                   catchUp,
@@ -191,22 +195,25 @@ public final class NodeInstance {
               new ControlPlane(
                   config,
                   self,
-                  folder,
+                  directory,
                   node,
                   groups,
-                  layout,
+                  layoutTracker,
                   network,
                   transport,
                   faults == null ? UnaryOperator.identity() : faults.moves()::wrap,
-                  moves,
-                  steps));
-      var _ = removedLater.thenRun(() -> dismissed().complete(Registration.removal(self.name())));
-      control.serve(backups);
-      control.resolve(locks);
-      connected.complete(control);
+                  moveMeters,
+                  placementMeters));
+      var _ =
+          removedLater.thenRun(
+              () -> stopRequested().complete(Registration.removedReason(self.name())));
+      control.connectBackups(backups);
+      control.startLockResolver(locks);
+      controlStarted.complete(control);
       node.events().follow(new AuditLog(self.name()).andThen(control));
-      node.events().publish(EventKind.EVENT_KIND_STARTED, configuration(config, self, replicas));
-      cleanup.forget();
+      node.events()
+          .publish(EventKind.EVENT_KIND_STARTED, describeConfiguration(config, self, replicas));
+      cleanup.clear();
       LOG.info(
           "event=node-started node={} grpc={} http={} directory={}",
           self.name(),
@@ -217,7 +224,7 @@ public final class NodeInstance {
   }
 
   /** Describes the effective settings, for the audit log. */
-  private static String configuration(
+  private static String describeConfiguration(
       ClusterConfig config, ClusterConfig.Node self, List<ReplicaSpec> replicas) {
     Tuning tuning = config.tuning();
     return ("%s runs %s for %s, bootstrap=%s, heartbeat %d ms, elections after %d to %d ms,"
@@ -247,18 +254,18 @@ public final class NodeInstance {
   }
 
   private static void requireNotRemoved(
-      ClusterState state, ClusterConfig.Node self, NodeFolder folder) {
+      ClusterState state, ClusterConfig.Node self, NodeDirectory directory) {
     NodeSpec record =
-        FileLayout.spec(self).toBuilder().setIncarnation(folder.incarnation()).build();
+        FileLayout.nodeSpec(self).toBuilder().setIncarnation(directory.incarnation()).build();
     if (Registration.isRemoved(state, record)) {
-      throw removed(self);
+      throw removedException(self);
     }
   }
 
-  private static ServerException removed(ClusterConfig.Node self) {
+  private static ServerException removedException(ClusterConfig.Node self) {
     return new ServerException(
         Reason.CONFIGURATION,
-        Registration.removal(self.name()).message(),
+        Registration.removedReason(self.name()).message(),
         "Its groups have moved to other nodes. With an empty folder in place of %s it joins as a new node."
             .formatted(self.directory()));
   }
@@ -270,15 +277,16 @@ public final class NodeInstance {
    * @return a future that completes if a late response reports the removal
    * @throws ServerException if a timely response reports the removal
    */
-  private CompletableFuture<Boolean> askWhetherRemoved(NodeFolder folder, Network network) {
-    ClusterConfig known = layout.current().config();
-    Map<Integer, String> others = new TreeMap<>(known.grpcAddresses());
+  private CompletableFuture<Boolean> checkRemovalWithPeers(
+      NodeDirectory directory, Network network) {
+    ClusterConfig currentConfig = layoutTracker.current().config();
+    Map<Integer, String> others = new TreeMap<>(currentConfig.grpcAddresses());
     others.remove(self.id());
     CompletableFuture<Boolean> removed =
-        new RemovalCheck(known.clusterId(), self.id(), folder.incarnation())
-            .ask(layout.state().isEmpty() ? List.of() : others.values(), network);
+        new RemovalCheck(currentConfig.clusterId(), self.id(), directory.incarnation())
+            .queryPeers(layoutTracker.state().isEmpty() ? List.of() : others.values(), network);
     if (removed.isDone()) {
-      throw removed(self);
+      throw removedException(self);
     }
     return removed;
   }
@@ -291,10 +299,10 @@ public final class NodeInstance {
         self.name(),
         config.clusterId(),
         config.grpcAddresses(),
-        IdleHeartbeats.choose(tuning.raft(heapBytes), replicas),
+        QuiescencePolicy.apply(tuning.raft(heapBytes), replicas),
         tuning.wal(),
         tuning.snapshots(),
-        tuning.node(heapBytes),
+        tuning.nodeLimits(heapBytes),
         ProcessSize.current().applyThreads());
   }
 
@@ -302,8 +310,8 @@ public final class NodeInstance {
    * Returns a future that completes when the cluster has removed or rejected the node. The caller
    * must then stop the node.
    */
-  public CompletableFuture<Dismissal> dismissed() {
-    return control.dismissed();
+  public CompletableFuture<NodeStopReason> stopRequested() {
+    return control.stopRequested();
   }
 
   /** Transfers leaderships, completes the requests in flight, flushes and stops. */
@@ -314,7 +322,7 @@ public final class NodeInstance {
     http.close();
     control.close();
     health.close();
-    layout.close();
+    layoutTracker.close();
     restore.close();
     node.shutdown(timeoutMillis);
     server.close();

@@ -24,7 +24,7 @@ import java.util.function.Supplier;
  *
  * @param layout supplies the cluster's current groups and nodes
  * @param budget limits the share of time spent on background work
- * @param steps the metrics of automatic replica placement
+ * @param placement the metrics of automatic replica placement
  * @param moves the metrics of slot migrations
  */
 record NodeMeters(
@@ -37,70 +37,73 @@ record NodeMeters(
     Network network,
     SecurityMeters security,
     NodeHealthSource health,
-    PlacementMeters steps,
+    PlacementMeters placement,
     MoveMeters moves,
-    NodeLocks locks) {
+    LockResolverAdapter locks) {
 
   String scrape() {
     MetricsPage page = MetricsPage.of(self.name());
-    node(page, metrics);
-    connections(page);
+    addNodeMetrics(page, metrics);
+    addConnectionMetrics(page);
     moves.addTo(page);
     locks.addTo(page);
     health.addTo(page);
-    steps.addTo(page);
+    placement.addTo(page);
     security.bindTo(page.registry());
     TaskMetrics.register(
         Tasks.PROCESS, page.registry().getPrometheusRegistry(), Labels.of("node", page.node()));
     ClusterConfig config = layout.get().config();
-    metrics.groups().forEach((id, of) -> group(page.with("group", config.groupName(id)), id, of));
+    metrics
+        .groups()
+        .forEach((id, source) ->
+            addGroupMetrics(page.withLabel("group", config.groupName(id)), id, source));
     return page.text() + ProcessMeters.scrape();
   }
 
-  private void node(MetricsPage page, NodeMetrics of) {
+  private void addNodeMetrics(MetricsPage page, NodeMetrics source) {
     page.gauge(
         "node_loop_busy_ratio",
         "Share of the time since the start in which the node's loop was busy.",
-        of.busyRatio(System.nanoTime()));
+        source.busyRatio(System.nanoTime()));
     page.gauge(
         "node_applier_busy_ratio",
         "Share of the time since the start in which the node's state machines were busy.",
-        of.applierBusyRatio(System.nanoTime()));
+        source.applierBusyRatio(System.nanoTime()));
     page.gauge(
         "node_background_ratio",
         "Share of the time that the node's snapshots and backups may take; 1 without clients.",
         budget.share());
-    page.counter("node_requests", "Requests accepted from clients.", of.requestsReceived);
+    page.counter("node_requests", "Requests accepted from clients.", source.requestsReceived);
     page.counter(
         "node_requests_overloaded",
         "Requests refused because too many were waiting.",
-        of.requestsOverloaded);
+        source.requestsOverloaded);
     page.counter(
         "node_peer_batches_dropped",
         "Batches of peers' messages dropped because too many were waiting; they are sent again.",
-        of.peerBatchesDropped);
+        source.peerBatchesDropped);
     page.counter(
         "node_peer_messages_refused",
         "Peers' messages that were malformed, misaddressed or for a group not hosted here.",
-        of.peerMessagesRefused);
+        source.peerMessagesRefused);
     page.counter(
-        "wal_written_bytes", "Bytes written to the log, padding included.", of.walWrittenBytes);
-    page.timer("wal_fsync", "One write and fsync of the log, for all groups.", of.fsync);
+        "wal_written_bytes", "Bytes written to the log, padding included.", source.walWrittenBytes);
+    page.timer("wal_fsync", "One write and fsync of the log, for all groups.", source.fsync);
     page.gauge(
         "node_disk_full",
         "Whether writes are refused because the disk is nearly full.",
-        of.diskFull.get());
-    File folder = self.directory().toFile();
-    page.gauge("disk_usable_bytes", "Free space on the node's disk.", folder.getUsableSpace());
-    page.gauge("disk_total_bytes", "Size of the node's disk.", folder.getTotalSpace());
+        source.diskFull.get());
+    File directory = self.directory().toFile();
+    page.gauge("disk_usable_bytes", "Free space on the node's disk.", directory.getUsableSpace());
+    page.gauge("disk_total_bytes", "Size of the node's disk.", directory.getTotalSpace());
   }
 
-  private void connections(MetricsPage page) {
+  private void addConnectionMetrics(MetricsPage page) {
     String help = "gRPC calls ended with an error: no message, too large, unknown.";
     server
         .refusedCalls()
         .forEach((code, count) ->
-            page.with("code", code.name().toLowerCase(Locale.ROOT))
+            page.withLabel("code", code.name().toLowerCase(Locale.ROOT))
                 .counter("node_calls_refused", help, count));
     page.counter(
         "node_connections_refused",
@@ -120,35 +123,40 @@ record NodeMeters(
         network.replies().disconnected());
   }
 
-  private void group(MetricsPage page, int id, GroupMetrics of) {
-    page.counter("raft_heartbeats_sent", "Heartbeats sent.", of.heartbeatsSent);
-    page.counter("raft_heartbeats_acked", "Answers to heartbeats.", of.heartbeatsAcked);
+  private void addGroupMetrics(MetricsPage page, int id, GroupMetrics source) {
+    page.counter("raft_heartbeats_sent", "Heartbeats sent.", source.heartbeatsSent);
+    page.counter("raft_heartbeats_acked", "Answers to heartbeats.", source.heartbeatsAcked);
     String help = "Commands answered.";
-    page.with("outcome", "applied").counter("raft_proposals", help, of.proposalsApplied);
-    page.with("outcome", "not_applied").counter("raft_proposals", help, of.proposalsNotApplied);
-    page.with("outcome", "unknown").counter("raft_proposals", help, of.proposalsUnknown);
+    page.withLabel("outcome", "applied").counter("raft_proposals", help, source.proposalsApplied);
+    page.withLabel("outcome", "not_applied")
+        .counter("raft_proposals", help, source.proposalsNotApplied);
+    page.withLabel("outcome", "unknown").counter("raft_proposals", help, source.proposalsUnknown);
     page.gauge(
-        "raft_proposals_pending", "Requests accepted and not answered yet.", of.pendingRequests());
+        "raft_proposals_pending",
+        "Requests accepted and not answered yet.",
+        source.pendingRequests());
     page.counter(
         "raft_reads",
         "Queries answered. A roll call counts once, however many cached reads it confirms.",
-        of.reads);
+        source.reads);
     page.counter(
-        "raft_snapshot_taken", "Checkpoints taken to send as snapshots.", of.snapshotsTaken);
-    page.counter("raft_snapshot_failed", "Snapshots that could not be sent.", of.snapshotsFailed);
+        "raft_snapshot_taken", "Checkpoints taken to send as snapshots.", source.snapshotsTaken);
+    page.counter(
+        "raft_snapshot_failed", "Snapshots that could not be sent.", source.snapshotsFailed);
     page.gauge(
         "raft_waits_for_room",
         "Whether committed entries wait for disk space.",
-        of.waitsForSpace.get());
-    page.timer("raft_commit", "From proposing an entry to its commit.", of.commit);
-    page.timer("raft_apply", "One page of entries applied to the state machine.", of.apply);
+        source.waitsForSpace.get());
+    page.timer("raft_commit", "From proposing an entry to its commit.", source.commit);
+    page.timer("raft_apply", "One page of entries applied to the state machine.", source.apply);
     page.timer(
         "raft_snapshot_checkpoint",
         "One checkpoint of the state machine taken for a snapshot.",
-        of.checkpoint);
+        source.checkpoint);
     page.timer(
-        "raft_snapshot_install", "One snapshot installed into the state machine.", of.install);
-    page.timer("raft_state_flush", "One flush of the state machine before a compaction.", of.flush);
+        "raft_snapshot_install", "One snapshot installed into the state machine.", source.install);
+    page.timer(
+        "raft_state_flush", "One flush of the state machine before a compaction.", source.flush);
     if (machines.current(id) instanceof EngineStateMachine<?> machine) {
       KvEngine.Usage usage = machine.engineUsage();
       page.gauge(
@@ -162,16 +170,16 @@ record NodeMeters(
       page.counter(
           "state_received_bytes",
           "Records handed to RocksDB, after repeated writes of a key were merged in memory.",
-          usage.traffic().receivedBytes());
+          usage.writeStats().receivedBytes());
       page.counter(
           "state_written_bytes",
           "Files written by RocksDB's flushes and compactions. Divided by the received bytes, it is"
               + " the write amplification.",
-          usage.traffic().writtenBytes());
+          usage.writeStats().writtenBytes());
       page.counter(
           "state_write_stalls",
           "Writes to RocksDB that had to wait for a flush or a compaction.",
-          usage.traffic().stalls());
+          usage.writeStats().stalls());
     }
     if (machines.current(id) instanceof KvStateMachine) {
       health.hotSlots().addTo(page, id);

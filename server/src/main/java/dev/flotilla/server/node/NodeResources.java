@@ -41,8 +41,8 @@ public record NodeResources(
     implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(NodeResources.class);
 
-  private static final int MAX_LATER_REPLICAS = 1_024;
-  private static final int LARGE_VALUES_PART = 8;
+  private static final int MAX_ADDED_REPLICAS = 1_024;
+  private static final int LARGE_VALUES_HEAP_DIVISOR = 8;
   private static final long MAX_LARGE_VALUES_BYTES = 128 << 20;
 
   /**
@@ -53,33 +53,34 @@ public record NodeResources(
    */
   public static NodeResources create(ClusterConfig config, List<ClusterConfig.Node> nodes)
       throws IOException {
-    List<Path> folders = new ArrayList<>();
+    List<Path> libraryDirectories = new ArrayList<>();
     String installed = System.getProperty("flotilla.native");
     if (installed != null) {
-      folders.add(Path.of(installed));
+      libraryDirectories.add(Path.of(installed));
     }
-    folders.add(nodes.getFirst().directory().resolve("native"));
+    libraryDirectories.add(nodes.getFirst().directory().resolve("native"));
     // Netty extracts its native transport into the same directory as RocksDB, and falls back to NIO
     // if that fails.
-    System.setProperty("io.netty.native.workdir", RocksDbLibrary.load(folders).toString());
+    System.setProperty(
+        "io.netty.native.workdir", RocksDbLibrary.load(libraryDirectories).toString());
     ProcessSize size = ProcessSize.current();
     if (size.memoryBytes() > 0) {
       LOG.info("event=process-sized {} {}", size.describe(), size.describeNode());
     }
-    ClusterConfig known = CurrentLayout.lastKnown(config, nodes).config();
+    ClusterConfig lastKnown = CurrentLayout.lastKnown(config, nodes).config();
     CacheBudget caches = new CacheBudget(size.cacheBytes());
     int replicas = 0;
     for (ClusterConfig.Node node : nodes) {
-      for (ClusterConfig.Group group : known.groupsOf(node)) {
-        caches.plan(node.id(), group);
+      for (ClusterConfig.Group group : lastKnown.groupsOf(node)) {
+        caches.register(node.id(), group);
         replicas++;
       }
     }
-    RocksDbResources engines = new RocksDbResources(size.engines());
+    RocksDbResources engines = new RocksDbResources(size.rocksDbOptions());
     return new NodeResources(
         new Network(size.eventLoops(nodes.size())),
         engines,
-        flushes(size.flushThreads(), replicas + MAX_LATER_REPLICAS),
+        flushes(size.flushThreads(), replicas + MAX_ADDED_REPLICAS),
         reclaims(engines, nodes.getFirst().id()),
         caches,
         largeValues(size));
@@ -91,7 +92,7 @@ public record NodeResources(
    */
   private static LargeValues largeValues(ProcessSize size) {
     return new LargeValues(
-        Math.min(size.heapBytes() / LARGE_VALUES_PART, MAX_LARGE_VALUES_BYTES),
+        Math.min(size.heapBytes() / LARGE_VALUES_HEAP_DIVISOR, MAX_LARGE_VALUES_BYTES),
         value -> new SoftReference<>(value)::get);
   }
 

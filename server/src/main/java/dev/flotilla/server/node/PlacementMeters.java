@@ -24,9 +24,9 @@ import org.slf4j.LoggerFactory;
 final class PlacementMeters implements PlacementListener {
   private static final Logger LOG = LoggerFactory.getLogger(PlacementMeters.class);
 
-  private record Last(Plan plan, boolean paused) {
-    static final Last NONE =
-        new Last(
+  private record LatestPlan(Plan plan, boolean paused) {
+    static final LatestPlan NONE =
+        new LatestPlan(
             new Plan(
                 List.of(), List.of(), Collections.emptySortedSet(), Collections.emptySortedSet()),
             false);
@@ -36,9 +36,9 @@ final class PlacementMeters implements PlacementListener {
   private final LongSupplier wallMillis;
 
   private final Map<PlacementRule, Long> started = new ConcurrentHashMap<>();
-  private final Map<PlacementRule, Long> givenUp = new ConcurrentHashMap<>();
+  private final Map<PlacementRule, Long> abandoned = new ConcurrentHashMap<>();
 
-  private volatile Last last = Last.NONE;
+  private volatile LatestPlan latest = LatestPlan.NONE;
 
   PlacementMeters(NodeHandler node, LongSupplier wallMillis) {
     this.node = node;
@@ -46,25 +46,25 @@ final class PlacementMeters implements PlacementListener {
   }
 
   @Override
-  public void planned(Plan plan, ClusterState state) {
-    last = new Last(plan, PlacementSettings.of(state.placement()).paused());
+  public void onPlan(Plan plan, ClusterState state) {
+    latest = new LatestPlan(plan, PlacementSettings.of(state.placement()).paused());
   }
 
   @Override
-  public void started(PlanStep step, ClusterState state) {
+  public void onStepStarted(PlanStep step, ClusterState state) {
     started.merge(step.rule(), 1L, Long::sum);
     audit(step, "started", state);
   }
 
   @Override
-  public void ended(PlanStep step, boolean done, ClusterState state) {
-    givenUp.merge(step.rule(), done ? 0L : 1L, Long::sum);
+  public void onStepEnded(PlanStep step, boolean done, ClusterState state) {
+    abandoned.merge(step.rule(), done ? 0L : 1L, Long::sum);
     audit(step, done ? "done" : "given-up", state);
   }
 
   @Override
-  public void stopped() {
-    last = Last.NONE;
+  public void onDriverStopped() {
+    latest = LatestPlan.NONE;
   }
 
   private void audit(PlanStep step, String result, ClusterState state) {
@@ -80,33 +80,33 @@ final class PlacementMeters implements PlacementListener {
   }
 
   void addTo(MetricsPage page) {
-    Last now = last;
-    page.gauge("placement_paused", "Whether an operator has paused the planner.", now.paused);
+    LatestPlan current = latest;
+    page.gauge("placement_paused", "Whether an operator has paused the planner.", current.paused);
     long nowMillis = wallMillis.getAsLong();
     page.gauge(
         "placement_oldest_step_age_seconds",
         "How long the planner's oldest step has been running.",
-        now.plan.running().stream()
+        current.plan.running().stream()
             .filter(step -> step.startedAtMillis() != 0)
             .mapToLong(step -> Math.max(0, nowMillis - step.startedAtMillis()) / 1_000)
             .max()
             .orElse(0));
     for (PlacementRule rule : PlacementRule.values()) {
-      MetricsPage of = page.with("rule", rule.text());
-      of.counter(
+      MetricsPage rulePage = page.withLabel("rule", rule.text());
+      rulePage.counter(
           "placement_steps", "Steps that the planner has started.", started.getOrDefault(rule, 0L));
-      of.counter(
+      rulePage.counter(
           "placement_steps_given_up",
           "Steps that did not reach their target; they are planned again.",
-          givenUp.getOrDefault(rule, 0L));
-      of.gauge(
+          abandoned.getOrDefault(rule, 0L));
+      rulePage.gauge(
           "placement_steps_running",
           "Steps of the planner that run.",
-          count(now.plan.running().stream(), rule));
-      of.gauge(
+          count(current.plan.running().stream(), rule));
+      rulePage.gauge(
           "placement_steps_waiting",
           "Steps that the planner wants and may not start; flotilla placement says why.",
-          count(now.plan.waiting().stream(), rule));
+          count(current.plan.waiting().stream(), rule));
     }
   }
 

@@ -26,12 +26,12 @@ public final class PrivateDirectory {
   }
 
   /** Returns whether every user of the machine can enter the directory. */
-  public static boolean isOpenToAll(Path directory) throws IOException {
+  public static boolean isWorldAccessible(Path directory) throws IOException {
     if (!isPosix(directory)) {
       return false;
     }
-    for (Path at = directory.toRealPath(); at != null; at = at.getParent()) {
-      if (!Files.getPosixFilePermissions(at).contains(PosixFilePermission.OTHERS_EXECUTE)) {
+    for (Path current = directory.toRealPath(); current != null; current = current.getParent()) {
+      if (!Files.getPosixFilePermissions(current).contains(PosixFilePermission.OTHERS_EXECUTE)) {
         return false;
       }
     }

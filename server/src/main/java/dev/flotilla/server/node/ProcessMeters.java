@@ -25,7 +25,7 @@ final class ProcessMeters implements MeterBinder {
   }
 
   /** Forces initialization of the shared registry, which starts counting garbage collections. */
-  static void begin() {
+  static void initialize() {
     Shared.REGISTRY.config();
   }
 

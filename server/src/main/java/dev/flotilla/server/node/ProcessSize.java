@@ -20,24 +20,24 @@ public record ProcessSize(
   private static final long MIB = 1 << 20;
 
   /** The JVM's fixed overhead: classes, compiled code, stacks and native libraries. */
-  private static final long JVM_BYTES = 200 * MIB;
+  private static final long JVM_OVERHEAD_BYTES = 200 * MIB;
 
   /**
    * The heap size is divided by this number to estimate the garbage collector's native overhead.
    */
-  private static final int HEAP_OVERHEAD_PART = 16;
+  private static final int GC_OVERHEAD_DIVISOR = 16;
 
   /**
    * The heap size is divided by this number to size the caches, unless the start script sets a
    * lower limit.
    */
-  private static final int CACHE_PART = 4;
+  private static final int CACHE_HEAP_DIVISOR = 4;
 
   /**
    * The heap that the caches must leave for the young generation, Raft log entries and everything
    * else. With less, the old generation overflows and every collection is a full GC.
    */
-  private static final long UNCACHED_HEAP_BYTES = 96 * MIB;
+  private static final long RESERVED_HEAP_BYTES = 96 * MIB;
 
   private static final long MIN_CACHE_BYTES = 8 * MIB;
 
@@ -61,7 +61,8 @@ public record ProcessSize(
   /** Returns the heap budget of the write-back caches. The change histories use the same amount. */
   static long cacheBytes(long heapBytes) {
     return Math.min(
-        heapBytes / CACHE_PART, Math.max(MIN_CACHE_BYTES, (heapBytes - UNCACHED_HEAP_BYTES) / 2));
+        heapBytes / CACHE_HEAP_DIVISOR,
+        Math.max(MIN_CACHE_BYTES, (heapBytes - RESERVED_HEAP_BYTES) / 2));
   }
 
   /**
@@ -69,12 +70,17 @@ public record ProcessSize(
    * leaves. The remainder covers what the cache does not account for: allocator overhead and
    * compaction buffers.
    */
-  RocksDbResources.Options engines() {
+  RocksDbResources.Options rocksDbOptions() {
     if (memoryBytes == 0) {
       return RocksDbResources.Options.DEFAULT;
     }
-    long left = memoryBytes - heapBytes - heapBytes / HEAP_OVERHEAD_PART - directBytes - JVM_BYTES;
-    long cache = Math.max(MIN_ENGINE_BYTES, left / 4 * 3);
+    long remaining =
+        memoryBytes
+            - heapBytes
+            - heapBytes / GC_OVERHEAD_DIVISOR
+            - directBytes
+            - JVM_OVERHEAD_BYTES;
+    long cache = Math.max(MIN_ENGINE_BYTES, remaining / 4 * 3);
     return new RocksDbResources.Options(
         cache,
         Math.min(cache / 2, MAX_MEMTABLE_BYTES),
@@ -113,28 +119,28 @@ public record ProcessSize(
   public String describe() {
     return "memory=%s source=\"%s\" cores=%d heap=%s collector=%s direct=%s"
         .formatted(
-            mebibytes(memoryBytes),
+            formatMebibytes(memoryBytes),
             source,
             cores,
-            mebibytes(heapBytes),
+            formatMebibytes(heapBytes),
             System.getProperty("flotilla.memory.collector", "unknown"),
-            mebibytes(directBytes));
+            formatMebibytes(directBytes));
   }
 
   /** Describes a node's RocksDB memory and thread counts, for logging. */
   String describeNode() {
-    RocksDbResources.Options engines = engines();
+    RocksDbResources.Options engines = rocksDbOptions();
     return "rocksdb=%s memtables=%s event-loops=%d apply-threads=%d flush-threads=%d compaction-threads=%d"
         .formatted(
-            mebibytes(engines.cacheBytes()),
-            mebibytes(engines.memtableBytes()),
+            formatMebibytes(engines.cacheBytes()),
+            formatMebibytes(engines.memtableBytes()),
             eventLoops(1),
             applyThreads(),
             engines.flushThreads(),
             engines.compactionThreads());
   }
 
-  private static String mebibytes(long bytes) {
+  private static String formatMebibytes(long bytes) {
     return bytes / MIB + "MiB";
   }
 }

@@ -15,15 +15,15 @@ import org.slf4j.LoggerFactory;
 public final class ProcessTerminator implements FatalHandler {
   private static final Logger LOG = LoggerFactory.getLogger(ProcessTerminator.class);
 
-  private final String what;
+  private final String name;
 
   /**
    * Creates a handler.
    *
-   * @param what the name of the node or cluster, for the error message
+   * @param name the name of the node or cluster, for the error message
    */
-  public ProcessTerminator(String what) {
-    this.what = what;
+  public ProcessTerminator(String name) {
+    this.name = name;
   }
 
   @Override
@@ -32,7 +32,7 @@ public final class ProcessTerminator implements FatalHandler {
       LOG.error("event=fatal exit={} reason=\"{}\"", exitCode, reason, cause);
       System.err.println("error: " + reason);
       System.err.println(
-          "       " + what + " ends with exit code " + exitCode + "; the log has the details.");
+          "       " + name + " ends with exit code " + exitCode + "; the log has the details.");
       System.err.flush();
       LogFiles.stop();
     } finally {

@@ -34,7 +34,7 @@ final class Registration {
   private final RouterEnvironment.Timer timer;
   private final PeriodicTask attempts;
   private final Executor serial;
-  private final CompletableFuture<Dismissal> dismissed;
+  private final CompletableFuture<NodeStopReason> stopRequested;
   private @Nullable NodeSpec stored;
   private boolean running;
   private boolean done;
@@ -45,14 +45,14 @@ final class Registration {
       NodeCalls nodes,
       RouterEnvironment.Timer timer,
       Executor serial,
-      CompletableFuture<Dismissal> dismissed) {
+      CompletableFuture<NodeStopReason> stopRequested) {
     this.self = self;
     this.operations = new ClusterOperations(store, nodes, System::currentTimeMillis);
     this.nodes = nodes;
     this.timer = timer;
     this.attempts = timer.tasks().named("registration");
     this.serial = serial;
-    this.dismissed = dismissed;
+    this.stopRequested = stopRequested;
   }
 
   /**
@@ -60,14 +60,14 @@ final class Registration {
    * an empty data directory.
    */
   static boolean isRemoved(ClusterState state, NodeSpec self) {
-    NodeSpec known = state.nodes().get(self.getId());
-    return known != null
-        && known.getState() == NodeState.NODE_STATE_REMOVED
-        && known.getIncarnation() == self.getIncarnation();
+    NodeSpec registered = state.nodes().get(self.getId());
+    return registered != null
+        && registered.getState() == NodeState.NODE_STATE_REMOVED
+        && registered.getIncarnation() == self.getIncarnation();
   }
 
-  static Dismissal removal(String node) {
-    return new Dismissal(true, node + " was removed from the cluster.");
+  static NodeStopReason removedReason(String node) {
+    return new NodeStopReason(true, node + " was removed from the cluster.");
   }
 
   void update(ClusterState state) {
@@ -76,33 +76,33 @@ final class Registration {
     }
     stored = state.nodes().get(self.getId());
     if (isRemoved(state, self)) {
-      dismissed.complete(removal(self.getName()));
+      stopRequested.complete(removedReason(self.getName()));
     } else if (!running) {
-      attempt();
+      tryRegister();
     }
   }
 
-  private void attempt() {
-    done |= isRecorded();
+  private void tryRegister() {
+    done |= isRegistered();
     running = !done;
     if (done) {
       attempts.close();
     } else {
       var _ =
           attempts
-              .start(() -> refuseTwin().thenCompose(_ -> operations.register(self)))
-              .whenCompleteAsync((_, failure) -> ended(failure), serial);
+              .start(() -> checkNoDuplicate().thenCompose(_ -> operations.register(self)))
+              .whenCompleteAsync((_, failure) -> onAttemptCompleted(failure), serial);
     }
   }
 
-  private boolean isRecorded() {
-    NodeSpec known = stored;
-    return known != null
-        && known.equals(
+  private boolean isRegistered() {
+    NodeSpec registered = stored;
+    return registered != null
+        && registered.equals(
             self.toBuilder()
-                .setState(known.getState())
-                .setPaused(known.getPaused())
-                .setZone(self.getZone().isEmpty() ? known.getZone() : self.getZone())
+                .setState(registered.getState())
+                .setPaused(registered.getPaused())
+                .setZone(self.getZone().isEmpty() ? registered.getZone() : self.getZone())
                 .build());
   }
 
@@ -110,36 +110,36 @@ final class Registration {
    * Fails if another incarnation with this node's id still runs at the registered address. A node
    * may rejoin with a new address and an empty disk only after the old process is gone.
    */
-  private CompletableFuture<Void> refuseTwin() {
-    NodeSpec known = stored;
-    if (known == null
-        || known.getState() == NodeState.NODE_STATE_REMOVED
-        || known.getAddress().equals(self.getAddress())) {
+  private CompletableFuture<Void> checkNoDuplicate() {
+    NodeSpec registered = stored;
+    if (registered == null
+        || registered.getState() == NodeState.NODE_STATE_REMOVED
+        || registered.getAddress().equals(self.getAddress())) {
       return CompletableFuture.completedFuture(null);
     }
     return nodes
-        .status(self.getId(), known.getAddress())
-        .thenAccept(answer -> {
-          if (answer.filter(twin -> twin.getIncarnation() != self.getIncarnation()).isPresent()) {
+        .status(self.getId(), registered.getAddress())
+        .thenAccept(status -> {
+          if (status.filter(other -> other.getIncarnation() != self.getIncarnation()).isPresent()) {
             throw new ServerException(
                 ServerException.Reason.CONFIGURATION,
                 "The id %d belongs to %s, which runs at %s. Give this node another number."
-                    .formatted(self.getId(), known.getName(), known.getAddress()),
+                    .formatted(self.getId(), registered.getName(), registered.getAddress()),
                 "");
           }
         });
   }
 
-  private void ended(@Nullable Throwable failure) {
+  private void onAttemptCompleted(@Nullable Throwable failure) {
     Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
     if (cause == null) {
       done = true;
       LOG.info("event=node-registered node={}", self.getName());
     } else if (cause instanceof RefusedChange || cause instanceof ServerException) {
-      dismissed.complete(new Dismissal(false, String.valueOf(cause.getMessage())));
+      stopRequested.complete(new NodeStopReason(false, String.valueOf(cause.getMessage())));
     } else {
 
-      timer.after(RETRY_NANOS, () -> serial.execute(this::attempt));
+      timer.after(RETRY_NANOS, () -> serial.execute(this::tryRegister));
     }
   }
 }

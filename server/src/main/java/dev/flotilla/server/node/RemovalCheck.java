@@ -24,21 +24,21 @@ import java.util.stream.IntStream;
  */
 record RemovalCheck(String cluster, int node, long incarnation) {
   /** The longest time by which an unresponsive node can delay this node's startup. */
-  private static final Duration PATIENCE = Duration.ofSeconds(1);
+  private static final Duration MAX_STARTUP_WAIT = Duration.ofSeconds(1);
 
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
-  private static final int MAX_ASKED = 16;
+  private static final int MAX_QUERIED_NODES = 16;
 
   /** Returns the incarnations of the removed nodes, by node id. */
-  static Map<Integer, Long> removedIn(ClusterState state) {
+  static Map<Integer, Long> removedIncarnations(ClusterState state) {
     return state.nodes().values().stream()
         .filter(node -> node.getState() == NodeState.NODE_STATE_REMOVED)
         .collect(Collectors.toMap(NodeSpec::getId, NodeSpec::getIncarnation));
   }
 
-  boolean isRemovedIn(ClusterLayout answer) {
-    return answer.getClusterId().equals(cluster)
-        && answer.getNodesList().stream()
+  boolean isRemovedIn(ClusterLayout response) {
+    return response.getClusterId().equals(cluster)
+        && response.getNodesList().stream()
             .anyMatch(known ->
                 known.getId() == node
                     && known.getRemoved()
@@ -46,27 +46,28 @@ record RemovalCheck(String cluster, int node, long incarnation) {
   }
 
   /**
-   * Queries other nodes, and blocks for at most {@link #PATIENCE} while they respond.
+   * Queries other nodes, and blocks for at most {@link #MAX_STARTUP_WAIT} while they respond.
    *
    * @return a future that completes, possibly after this method returns, only if a node reports the
    *     removal
    */
-  CompletableFuture<Boolean> ask(Collection<String> addresses, Network network) {
+  CompletableFuture<Boolean> queryPeers(Collection<String> addresses, Network network) {
     List<String> all = List.copyOf(addresses);
-    int count = Math.min(all.size(), MAX_ASKED);
+    int count = Math.min(all.size(), MAX_QUERIED_NODES);
     CompletableFuture<Boolean> removed = new CompletableFuture<>();
-    CompletableFuture<?>[] answers =
+    CompletableFuture<?>[] responses =
         IntStream.range(0, count)
             // Sample the list evenly, because nodes that were lost together tend to be adjacent in
             // it.
             .mapToObj(i -> CompletableFuture.completedFuture(all.get(i * all.size() / count)))
-            .map(next -> next.thenCompose(at -> LayoutRefresh.layoutOf(at, network, TIMEOUT)))
-            .map(
-                answer -> answer.thenApply(layout -> isRemovedIn(layout) && removed.complete(true)))
+            .map(next ->
+                next.thenCompose(address -> LayoutRefresh.fetchLayout(address, network, TIMEOUT)))
+            .map(response ->
+                response.thenApply(layout -> isRemovedIn(layout) && removed.complete(true)))
             .toArray(CompletableFuture<?>[]::new);
-    CompletableFuture.anyOf(removed, CompletableFuture.allOf(answers))
+    CompletableFuture.anyOf(removed, CompletableFuture.allOf(responses))
         .exceptionally(_ -> false)
-        .completeOnTimeout(false, PATIENCE.toMillis(), TimeUnit.MILLISECONDS)
+        .completeOnTimeout(false, MAX_STARTUP_WAIT.toMillis(), TimeUnit.MILLISECONDS)
         .join();
     return removed;
   }

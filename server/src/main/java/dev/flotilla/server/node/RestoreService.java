@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class RestoreService extends RestoreGrpc.RestoreImplBase implements AutoCloseable {
   private static final int MAX_WAITING_CALLS = 16;
-  private static final long FOUND_SECONDS = 60;
+  private static final long BOOTSTRAP_TIMEOUT_SECONDS = 60;
 
   private interface Step {
     void run() throws IOException, ExecutionException, InterruptedException, TimeoutException;
@@ -45,7 +45,7 @@ final class RestoreService extends RestoreGrpc.RestoreImplBase implements AutoCl
   private final RaftNode node;
   private final NodeLevel identity;
   private final Function<Seed, ReplicaSpec> specs;
-  private final ThreadPoolExecutor thread;
+  private final ThreadPoolExecutor executor;
 
   RestoreService(
       Seeds seeds, RaftNode node, NodeLevel identity, Function<Seed, ReplicaSpec> specs) {
@@ -53,7 +53,7 @@ final class RestoreService extends RestoreGrpc.RestoreImplBase implements AutoCl
     this.node = node;
     this.identity = identity;
     this.specs = specs;
-    thread =
+    executor =
         new ThreadPoolExecutor(
             1,
             1,
@@ -61,7 +61,7 @@ final class RestoreService extends RestoreGrpc.RestoreImplBase implements AutoCl
             TimeUnit.SECONDS,
             new ArrayBlockingQueue<>(MAX_WAITING_CALLS),
             Thread.ofPlatform().daemon().name("restore").factory());
-    thread.allowCoreThreadTimeOut(true);
+    executor.allowCoreThreadTimeOut(true);
   }
 
   @Override
@@ -86,7 +86,7 @@ final class RestoreService extends RestoreGrpc.RestoreImplBase implements AutoCl
 
   @Override
   public void listSeeds(ListSeedsRequest request, StreamObserver<SeedList> reply) {
-    answer(seeds::list, reply);
+    respondAsync(seeds::list, reply);
   }
 
   @Override
@@ -97,19 +97,19 @@ final class RestoreService extends RestoreGrpc.RestoreImplBase implements AutoCl
 
   private void found(SeedId id, String caller)
       throws IOException, ExecutionException, InterruptedException, TimeoutException {
-    SeedList known = seeds.list();
-    if (known.getFoundedList().stream().anyMatch(seed -> Seeds.is(seed, id))) {
+    SeedList stored = seeds.list();
+    if (stored.getFoundedList().stream().anyMatch(seed -> Seeds.matches(seed, id))) {
       return;
     }
     Seed seed =
-        known.getSealedList().stream()
-            .filter(sealed -> Seeds.is(sealed, id))
+        stored.getSealedList().stream()
+            .filter(sealed -> Seeds.matches(sealed, id))
             .findFirst()
             .orElseThrow(() -> new IllegalArgumentException("the node does not have this state"));
     if (seed.getGeneration() != 0 && !identity.joinGeneration(seed.getGeneration())) {
       throw new IllegalArgumentException("the node has data of another cluster");
     }
-    if (!node.foundReplica(specs.apply(seed)).get(FOUND_SECONDS, TimeUnit.SECONDS)) {
+    if (!node.foundReplica(specs.apply(seed)).get(BOOTSTRAP_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
       throw new IllegalArgumentException(
           "the node has data of " + seed.getName() + ", or is opening or deleting its replica");
     }
@@ -118,7 +118,7 @@ final class RestoreService extends RestoreGrpc.RestoreImplBase implements AutoCl
   }
 
   private void run(Step step, StreamObserver<SeedReply> reply) {
-    answer(
+    respondAsync(
         () -> {
           step.run();
           return SeedReply.getDefaultInstance();
@@ -126,11 +126,11 @@ final class RestoreService extends RestoreGrpc.RestoreImplBase implements AutoCl
         reply);
   }
 
-  private <T> void answer(Callable<T> work, StreamObserver<T> reply) {
+  private <T> void respondAsync(Callable<T> work, StreamObserver<T> reply) {
     // With a handler, a reply to a cancelled call is dropped instead of throwing.
     ((ServerCallStreamObserver<T>) reply).setOnCancelHandler(() -> {});
     try {
-      thread.execute(() -> {
+      executor.execute(() -> {
         try {
           reply.onNext(work.call());
           reply.onCompleted();
@@ -159,10 +159,10 @@ final class RestoreService extends RestoreGrpc.RestoreImplBase implements AutoCl
    */
   @Override
   public void close() {
-    thread.shutdown();
-    thread.getQueue().clear();
+    executor.shutdown();
+    executor.getQueue().clear();
     try {
-      var _ = thread.awaitTermination(5, TimeUnit.SECONDS);
+      var _ = executor.awaitTermination(5, TimeUnit.SECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

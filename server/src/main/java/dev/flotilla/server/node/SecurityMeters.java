@@ -20,16 +20,15 @@ record SecurityMeters(ClusterConfig config, @Nullable Credentials credentials)
     Gauge.builder("flotilla_insecure", () -> insecure)
         .description("Whether everybody is served who reaches the process, because of --insecure.")
         .register(registry);
-    Credentials used = credentials;
-    if (used != null) {
+    Credentials tls = credentials;
+    if (tls != null) {
       Gauge.builder(
-              "flotilla_certificate_expiry_timestamp_seconds",
-              () -> used.expires().getEpochSecond())
+              "flotilla_certificate_expiry_timestamp_seconds", () -> tls.expires().getEpochSecond())
           .description("When the process's certificate expires, in seconds since 1970.")
           .register(registry);
       Gauge.builder(
               "flotilla_authority_expiry_timestamp_seconds",
-              () -> used.authoritiesExpire().getEpochSecond())
+              () -> tls.authoritiesExpire().getEpochSecond())
           .description(
               "When the last of the trusted certificate authorities expires, in seconds since"
                   + " 1970.")

@@ -38,24 +38,25 @@ final class StateMachines {
    * need only recent revisions. The operation limit is high, because one transaction writes the
    * records of all groups.
    */
-  private static final MvccSettings META =
+  private static final MvccSettings META_SETTINGS =
       MvccSettings.of(
           Settings.newBuilder().setKeepRevisions(10_000).setMaxOperations(10_000).build());
 
   private final int node;
-  private final MvccSettings namespaces;
+  private final MvccSettings keyspaceSettings;
   private final NodeResources shared;
   private final NioDisk disk;
 
   /** Supplies the feature level, the cluster-wide version that enables new formats. */
-  private final IntSupplier level;
+  private final IntSupplier featureLevel;
 
   /** The current state machine of each group. Reopening a group replaces its entry. */
   private final Map<Integer, StateMachine> open = new ConcurrentHashMap<>();
 
-  StateMachines(int node, Tuning tuning, NodeResources shared, NioDisk disk, IntSupplier level) {
-    this.level = level;
-    this.namespaces =
+  StateMachines(
+      int node, Tuning tuning, NodeResources shared, NioDisk disk, IntSupplier featureLevel) {
+    this.featureLevel = featureLevel;
+    this.keyspaceSettings =
         MvccSettings.of(
             Settings.newBuilder()
                 .setKeepRevisions(Objects.requireNonNullElse(tuning.limits().historyRevisions(), 0))
@@ -70,7 +71,7 @@ final class StateMachines {
    * group that has no state yet. A group that is added to a running cluster owns no slots in the
    * table.
    */
-  ReplicaSpec.StateMachineFactory of(
+  ReplicaSpec.StateMachineFactory factoryFor(
       ClusterConfig.Group group, SlotTable slots, KvSettings settings) {
     return directory -> {
       StateMachine machine =
@@ -79,13 +80,16 @@ final class StateMachines {
                 new KvStateMachine(
                     engine(group, directory, KvStateMachine.SCANNED_PREFIX),
                     new KvOptions(
-                        slots.epochOf(group.id()), slots.ranges(group.id()), settings, level),
-                    shared.caches().take(node, group),
+                        slots.epochOf(group.id()),
+                        slots.ranges(group.id()),
+                        settings,
+                        featureLevel),
+                    shared.caches().allocate(node, group),
                     shared.largeValues());
             case MVCC ->
                 new MvccStateMachine(
                     engine(group, directory, MvccStateMachine.SCANNED_PREFIX),
-                    group.isMeta() ? META : namespaces);
+                    group.isMeta() ? META_SETTINGS : keyspaceSettings);
           };
       open.put(group.id(), machine);
       return machine;
@@ -94,7 +98,7 @@ final class StateMachines {
 
   private KvEngine engine(ClusterConfig.Group group, String directory, int scannedPrefix) {
     return new WriteBackEngine(
-        new RocksDbEngine(disk.root(), directory, shared.engines(), compactionTurn(group)),
+        new RocksDbEngine(disk.root(), directory, shared.engines(), staggerIndex(group)),
         shared.flushes(),
         writeBackBytes(group),
         scannedPrefix);
@@ -102,7 +106,7 @@ final class StateMachines {
 
   /** A change history rounds its share down to a power of two, and the cache gets the remainder. */
   private int writeBackBytes(ClusterConfig.Group group) {
-    int share = shared.caches().take(node, group);
+    int share = shared.caches().allocate(node, group);
     return group.kind() == GroupKind.KV ? 2 * share - Integer.highestOneBit(share) : share;
   }
 
@@ -111,9 +115,9 @@ final class StateMachines {
    * initial voter uses its position in the group, and a later member uses an index that three
    * voters leave free.
    */
-  private int compactionTurn(ClusterConfig.Group group) {
-    int place = group.nodes().indexOf(node);
-    return place >= 0 ? place : 3 + node % 2;
+  private int staggerIndex(ClusterConfig.Group group) {
+    int position = group.nodes().indexOf(node);
+    return position >= 0 ? position : 3 + node % 2;
   }
 
   /** Returns a group's state machine for reading statistics, or null if it is not open. */
@@ -122,8 +126,8 @@ final class StateMachines {
   }
 
   /** Returns each {@code KV} group's busiest slot since the previous call, by group id. */
-  SortedMap<Integer, SlotSampler.Busiest> takeBusiestSlots() {
-    SortedMap<Integer, SlotSampler.Busiest> busiest = new TreeMap<>();
+  SortedMap<Integer, SlotSampler.BusiestSlot> takeBusiestSlots() {
+    SortedMap<Integer, SlotSampler.BusiestSlot> busiest = new TreeMap<>();
     open.forEach((group, machine) -> {
       if (machine instanceof KvStateMachine kv) {
         busiest.put(group, kv.takeBusiestSlot());
@@ -135,7 +139,7 @@ final class StateMachines {
   /**
    * Returns the groups whose replicas hold locks or commit decisions of unfinished transactions.
    */
-  Set<Integer> unfinishedGroups() {
+  Set<Integer> groupsWithUnfinishedTransactions() {
     Set<Integer> groups = new TreeSet<>();
     open.forEach((group, machine) -> {
       if (!machine.unfinished().isEmpty()) {
@@ -146,7 +150,7 @@ final class StateMachines {
   }
 
   /** Releases the resources of a group whose replica was deleted. */
-  void forget(int group) {
+  void remove(int group) {
     open.remove(group);
     shared.caches().release(node, group);
   }

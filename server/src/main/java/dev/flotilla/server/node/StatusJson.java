@@ -96,7 +96,7 @@ public record StatusJson(ClusterConfig config, ClusterConfig.Node self) {
             status.getBackup().hasRestorableAgeMillis()
                 ? status.getBackup().getRestorableAgeMillis()
                 : null,
-        "backupTargets", BackupTarget.in(status.getBackup()),
+        "backupTargets", BackupTarget.listFrom(status.getBackup()),
         "fsyncs", status.getFsyncs());
   }
 
@@ -134,7 +134,7 @@ public record StatusJson(ClusterConfig config, ClusterConfig.Node self) {
             "name", nodeName(member.getNode()),
             "grpc", member.getAddress());
     config
-        .known(member.getNode())
+        .findNode(member.getNode())
         .ifPresent(node -> document.put("http", node.http().advertise().toString()));
     document.put("voter", member.getVoter());
     if (member.getLeaving()) {

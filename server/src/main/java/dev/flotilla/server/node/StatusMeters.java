@@ -29,26 +29,29 @@ final class StatusMeters {
     page.gauge("node_uptime_seconds", "Time since the node started.", uptime);
     page.gauge("wal_size_bytes", "The log's size on disk.", status.getWalBytes());
     page.counter("wal_fsyncs", "Fsyncs of the log.", status.getFsyncs());
-    status.getReplicasList().forEach(of -> replica(page.with("group", of.getGroupName()), of));
-    backup(page, status.getBackup());
+    status
+        .getReplicasList()
+        .forEach(
+            replica -> addReplicaMetrics(page.withLabel("group", replica.getGroupName()), replica));
+    addBackupMetrics(page, status.getBackup());
     return page.text();
   }
 
-  private static void backup(MetricsPage page, BackupStatus of) {
+  private static void addBackupMetrics(MetricsPage page, BackupStatus backup) {
     page.gauge(
         "backup_restorable_age_seconds",
         "Age of the newest point that the worst backup target can restore; +Inf without one.",
-        seconds(of, of.hasRestorableAgeMillis(), of.getRestorableAgeMillis()));
+        ageSeconds(backup, backup.hasRestorableAgeMillis(), backup.getRestorableAgeMillis()));
     page.gauge(
         "backup_age_seconds",
         "Age of the newest complete backup in that target; +Inf without one.",
-        seconds(of, of.hasBackupAgeMillis(), of.getBackupAgeMillis()));
-    for (BackupTargetStatus each : of.getTargetsList()) {
-      MetricsPage target = page.with("target", each.getName());
+        ageSeconds(backup, backup.hasBackupAgeMillis(), backup.getBackupAgeMillis()));
+    for (BackupTargetStatus each : backup.getTargetsList()) {
+      MetricsPage target = page.withLabel("target", each.getName());
       target.gauge(
           "backup_target_restorable_age_seconds",
           "Age of the newest point that the target can restore; +Inf without one.",
-          seconds(of, each.hasRestorableAgeMillis(), each.getRestorableAgeMillis()));
+          ageSeconds(backup, each.hasRestorableAgeMillis(), each.getRestorableAgeMillis()));
       target.gauge(
           "backup_target_age_limit_seconds",
           "The age at which the target is late; +Inf if no further backup is expected.",
@@ -59,62 +62,73 @@ final class StatusMeters {
           each.getFailingTasksCount());
     }
     page.gauge(
-        "backup_continuous", "Whether backup run should be archiving the log.", of.getContinuous());
-    page.gauge("backup_gaps", "Gaps in the archived log since its agent started.", of.getGaps());
+        "backup_continuous",
+        "Whether backup run should be archiving the log.",
+        backup.getContinuous());
+    page.gauge(
+        "backup_gaps", "Gaps in the archived log since its agent started.", backup.getGaps());
     page.gauge(
         "backup_spooled_bytes",
         "Archived log that waits on its agent's disk for the target.",
-        of.getSpooledBytes());
+        backup.getSpooledBytes());
   }
 
-  private static double seconds(BackupStatus status, boolean exists, long ageMillis) {
+  private static double ageSeconds(BackupStatus status, boolean exists, long ageMillis) {
     if (status.getAgesUnknown()) {
       return Double.NaN;
     }
     return exists ? ageMillis / 1e3 : Double.POSITIVE_INFINITY;
   }
 
-  private static void replica(MetricsPage page, ReplicaStatus of) {
-    page.gauge("raft_has_leader", "Whether the replica knows a leader.", of.getLeader() != 0);
-    page.gauge("raft_is_leader", "Whether the replica leads.", of.getRole() == Role.ROLE_LEADER);
+  private static void addReplicaMetrics(MetricsPage page, ReplicaStatus replica) {
+    page.gauge("raft_has_leader", "Whether the replica knows a leader.", replica.getLeader() != 0);
     page.gauge(
-        "raft_failed", "Whether the replica stopped itself.", of.getRole() == Role.ROLE_FAILED);
-    page.gauge("raft_term", "The replica's term.", of.getTerm());
+        "raft_is_leader", "Whether the replica leads.", replica.getRole() == Role.ROLE_LEADER);
+    page.gauge(
+        "raft_failed",
+        "Whether the replica stopped itself.",
+        replica.getRole() == Role.ROLE_FAILED);
+    page.gauge("raft_term", "The replica's term.", replica.getTerm());
     page.gauge(
         "raft_time_ahead_seconds",
         "On the leader: how far the group's time is ahead of its voters' clocks.",
-        of.getTimeAheadMillis() / 1e3);
-    page.gauge("raft_commit_index", "Last index known committed.", of.getCommitIndex());
-    page.gauge("raft_applied_index", "Last index applied.", of.getAppliedIndex());
-    page.gauge("raft_first_index", "First index still in the log.", of.getFirstIndex());
-    page.gauge("raft_last_index", "Last index in the log.", of.getLastIndex());
-    page.gauge("raft_voters", "Voters of the membership it knows.", of.getVotersCount());
-    page.gauge("raft_learners", "Learners of the membership it knows.", of.getLearnersCount());
-    page.counter("raft_elections", "Campaigns this replica started.", of.getElections());
-    page.counter("raft_leader_changes", "Changes of leader seen.", of.getLeaderChanges());
-    page.counter("raft_snapshot_sent", "Snapshots sent.", of.getSnapshotsSent());
-    page.counter("raft_snapshot_installed", "Snapshots installed.", of.getSnapshotsInstalled());
-    page.counter("raft_compactions", "Compactions of the log.", of.getCompactions());
-    page.gauge("kv_keys", "Keys stored; expired ones count until they are swept.", of.getKeys());
+        replica.getTimeAheadMillis() / 1e3);
+    page.gauge("raft_commit_index", "Last index known committed.", replica.getCommitIndex());
+    page.gauge("raft_applied_index", "Last index applied.", replica.getAppliedIndex());
+    page.gauge("raft_first_index", "First index still in the log.", replica.getFirstIndex());
+    page.gauge("raft_last_index", "Last index in the log.", replica.getLastIndex());
+    page.gauge("raft_voters", "Voters of the membership it knows.", replica.getVotersCount());
+    page.gauge("raft_learners", "Learners of the membership it knows.", replica.getLearnersCount());
+    page.counter("raft_elections", "Campaigns this replica started.", replica.getElections());
+    page.counter("raft_leader_changes", "Changes of leader seen.", replica.getLeaderChanges());
+    page.counter("raft_snapshot_sent", "Snapshots sent.", replica.getSnapshotsSent());
+    page.counter(
+        "raft_snapshot_installed", "Snapshots installed.", replica.getSnapshotsInstalled());
+    page.counter("raft_compactions", "Compactions of the log.", replica.getCompactions());
+    page.gauge(
+        "kv_keys", "Keys stored; expired ones count until they are swept.", replica.getKeys());
     page.gauge(
         "kv_bytes",
         "Bytes of all keys and values stored, without history and overhead.",
-        of.getStateBytes());
-    page.gauge("txn_locks", "Keys that transactions have locked.", of.getLocks());
+        replica.getStateBytes());
+    page.gauge("txn_locks", "Keys that transactions have locked.", replica.getLocks());
     page.gauge(
         "txn_decisions",
         "Committed transactions whose locks in other groups are not known to be resolved.",
-        of.getDecisions());
+        replica.getDecisions());
     page.gauge(
         "txn_oldest_lock_seconds",
         "On the leader: the age of the oldest lock of a transaction; 0 without one.",
-        of.getOldestLockMillis() / 1e3);
-    for (PeerProgress progress : of.getPeersList()) {
-      MetricsPage peer = page.with("peer", "n" + progress.getNode());
-      long lag = Math.max(0, of.getLastIndex() - progress.getMatchIndex());
-      double silence = progress.getSinceContactMillis() / 1e3;
+        replica.getOldestLockMillis() / 1e3);
+    for (PeerProgress progress : replica.getPeersList()) {
+      MetricsPage peer = page.withLabel("peer", "n" + progress.getNode());
+      long lag = Math.max(0, replica.getLastIndex() - progress.getMatchIndex());
+      double secondsSinceContact = progress.getSinceContactMillis() / 1e3;
       peer.gauge("raft_peer_lag_entries", "Entries the peer has still to acknowledge.", lag);
-      peer.gauge("raft_peer_last_contact_seconds", "Time since the peer was last heard.", silence);
+      peer.gauge(
+          "raft_peer_last_contact_seconds",
+          "Time since the peer was last heard.",
+          secondsSinceContact);
     }
   }
 }

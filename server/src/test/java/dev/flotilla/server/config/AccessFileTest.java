@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.access.AccessRules;
-import dev.flotilla.balancer.access.Level;
 import dev.flotilla.balancer.access.Permissions;
+import dev.flotilla.balancer.access.Privilege;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,7 +37,7 @@ final class AccessFileTest {
     assertThat(ann.mayRead(ByteString.copyFromUtf8("shop/1"))).isTrue();
     assertThat(ann.mayWrite(ByteString.copyFromUtf8("shop/1"))).isFalse();
     assertThat(ann.mayWrite(ByteString.copyFromUtf8("shop/orders/1"))).isTrue();
-    assertThat(ann.includes(Level.OBSERVE)).isTrue();
+    assertThat(ann.includes(Privilege.OBSERVE)).isTrue();
   }
 
   @Test
@@ -55,12 +55,12 @@ final class AccessFileTest {
     try (AccessFile access = AccessFile.open(file)) {
       Files.writeString(file, GOOD.replace("observe", "operate"));
       access.refresh();
-      assertThat(permissions(access.current()).includes(Level.OPERATE)).isTrue();
+      assertThat(permissions(access.current()).includes(Privilege.OPERATE)).isTrue();
       Files.writeString(file, "users: nonsense");
       access.refresh();
       Files.delete(file);
       access.refresh();
-      assertThat(permissions(access.current()).includes(Level.OPERATE)).isTrue();
+      assertThat(permissions(access.current()).includes(Privilege.OPERATE)).isTrue();
     }
   }
 

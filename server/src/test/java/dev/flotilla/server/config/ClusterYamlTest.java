@@ -69,7 +69,7 @@ class ClusterYamlTest {
     assertThat(Tuning.DEFAULT.raft()).isEqualTo(RaftOptions.DEFAULT);
     assertThat(Tuning.DEFAULT.wal()).isEqualTo(WalOptions.DEFAULT);
     assertThat(Tuning.DEFAULT.snapshots()).isEqualTo(SnapshotExchange.Options.DEFAULT);
-    assertThat(Tuning.DEFAULT.node(256 << 20)).isEqualTo(NodeOptions.Limits.DEFAULT);
+    assertThat(Tuning.DEFAULT.nodeLimits(256 << 20)).isEqualTo(NodeOptions.Limits.DEFAULT);
   }
 
   @Test

@@ -30,7 +30,7 @@ final class EarlierFilesTest {
     assertThat(tuning.raft().leaderLostElectionNanos()).isEqualTo(70_000_000L);
     assertThat(tuning.raft().transferTimeoutNanos()).isEqualTo(3_000_000_000L);
     assertThat(tuning.snapshots().stallNanos()).isEqualTo(4_000_000_000L);
-    assertThat(tuning.node(128 << 20).maxPeerBytes()).isEqualTo(5 << 20);
+    assertThat(tuning.nodeLimits(128 << 20).maxPeerBytes()).isEqualTo(5 << 20);
     // The release with format 2 refuses them.
     assertThat(ClusterYaml.write(parse(CLUSTER))).doesNotContain("peer-bytes", "snapshot-stall");
   }

@@ -25,7 +25,7 @@ final class OverridesTest {
             Map.of("FLOTILLA_NODES_N2_HTTP", "127.0.0.1:2", "FLOTILLA_BALANCER_HTTP", "[::1]:3"));
     read(running);
 
-    assertThat(running.ofNodes())
+    assertThat(running.inheritable())
         .isEqualTo(Map.of("nodes.n1.grpc", "127.0.0.1:1", "nodes.n2.http", "127.0.0.1:2"));
   }
 
@@ -35,7 +35,7 @@ final class OverridesTest {
         Map.of("nodes.n1.grpc.advertise", "127.0.0.1:1", "nodes.n2.grpc", "127.0.0.1:2");
 
     ClusterConfig config =
-        read(Overrides.of(List.of("nodes.n1.grpc=127.0.0.1:9"), Map.of()).over(running));
+        read(Overrides.of(List.of("nodes.n1.grpc=127.0.0.1:9"), Map.of()).inherit(running));
 
     assertThat(config.node(1).grpcAddress()).isEqualTo("127.0.0.1:9");
     assertThat(config.node(2).grpcAddress()).isEqualTo("127.0.0.1:2");
@@ -49,14 +49,14 @@ final class OverridesTest {
     ClusterConfig running = read(up);
 
     assertThat(running.node(1).grpcAddress()).isEqualTo("127.0.0.1:2");
-    assertThat(read(Overrides.of(List.of(), shell).over(up.ofNodes()))).isEqualTo(running);
+    assertThat(read(Overrides.of(List.of(), shell).inherit(up.inheritable()))).isEqualTo(running);
   }
 
   @Test
   void aVariableThatTheRunningClusterHasNotSeenStillWins() {
     Overrides own = Overrides.of(List.of(), Map.of("FLOTILLA_NODES_N1_GRPC", "127.0.0.1:3"));
 
-    assertThat(read(own.over(Map.of("nodes.n1.grpc", "127.0.0.1:2"))).node(1).grpcAddress())
+    assertThat(read(own.inherit(Map.of("nodes.n1.grpc", "127.0.0.1:2"))).node(1).grpcAddress())
         .isEqualTo("127.0.0.1:3");
   }
 

@@ -30,7 +30,7 @@ class PlacementSectionTest {
         read(
             FILE + "placement: {dead-after: 5m, max-moves: 2}",
             Map.of("FLOTILLA_PLACEMENT_PAUSED", "true", "FLOTILLA_PLACEMENT_NODE_SET", "g1"));
-    assertThat(config.tuning().firstPlacement().all())
+    assertThat(config.tuning().initialPlacement().all())
         .containsAllEntriesOf(Map.of("dead-after", "5m", "max-moves", "2", "paused", "true"));
     assertThat(config.tuning().nodeSet()).isEqualTo("g1");
     assertThat(read(ClusterYaml.write(config), Map.of()).tuning()).isEqualTo(config.tuning());
@@ -40,7 +40,7 @@ class PlacementSectionTest {
   void sitesAreAListInTheFileAndInAVariable() {
     ClusterConfig config = read(FILE + "placement: {sites: [east, west]}", Map.of());
 
-    assertThat(config.tuning().firstPlacement().sites()).containsExactly("east", "west");
+    assertThat(config.tuning().initialPlacement().sites()).containsExactly("east", "west");
     assertThat(read(ClusterYaml.write(config), Map.of()).tuning()).isEqualTo(config.tuning());
     assertThat(read(FILE, Map.of("FLOTILLA_PLACEMENT_SITES", "east,west")).tuning())
         .isEqualTo(config.tuning());

@@ -9,9 +9,10 @@ import org.junit.jupiter.api.Test;
 class WordsTest {
   @Test
   void aGuessIsMadeOnlyForACloseWord() {
-    assertThat(DidYouMean.among("hartbeat", List.of("heartbeat", "limits"))).contains("heartbeat");
-    assertThat(DidYouMean.among("ndoes", List.of("nodes", "groups"))).contains("nodes");
-    assertThat(DidYouMean.among("zebra", List.of("heartbeat", "limits"))).isEmpty();
+    assertThat(DidYouMean.closestMatch("hartbeat", List.of("heartbeat", "limits")))
+        .contains("heartbeat");
+    assertThat(DidYouMean.closestMatch("ndoes", List.of("nodes", "groups"))).contains("nodes");
+    assertThat(DidYouMean.closestMatch("zebra", List.of("heartbeat", "limits"))).isEmpty();
   }
 
   @Test

@@ -28,13 +28,13 @@ final class MetaRulesTest {
   private static final int META = 1_002;
 
   private ClusterState state =
-      FileLayout.genesis(new LocalLayout(8_080, 1, 3).config("c", Path.of("/data"))).state();
+      FileLayout.initialState(new LocalLayout(8_080, 1, 3).config("c", Path.of("/data"))).state();
   private final MetaRules rules = new MetaRules(META, () -> Optional.of(state));
 
   private boolean mayRead(Query.Builder query) {
     Request request =
         Request.newBuilder().setGroup(META).setQuery(query.build().toByteString()).build();
-    return rules.refusal(request, 3, false) == null;
+    return rules.rejectionReason(request, 3, false) == null;
   }
 
   private static Query.Builder range(String key, String end) {
@@ -65,20 +65,20 @@ final class MetaRulesTest {
                 Query.newBuilder().setTxn(TxnRequest.getDefaultInstance())))
         .noneMatch(this::mayRead);
     Request write = Request.newBuilder().setGroup(META).setCommand(ByteString.EMPTY).build();
-    assertThat(rules.refusal(write, 3, false)).contains("the group meta is for");
-    assertThat(rules.refusal(write, 3, true)).isNull();
+    assertThat(rules.rejectionReason(write, 3, false)).contains("the group meta is for");
+    assertThat(rules.rejectionReason(write, 3, true)).isNull();
   }
 
   @Test
   void anOldClientIsServedUntilMovesAreAllowed() {
     Request write = Request.newBuilder().setGroup(1).setCommand(ByteString.EMPTY).build();
-    assertThat(rules.refusal(write, 0, true)).isNull();
+    assertThat(rules.rejectionReason(write, 0, true)).isNull();
     state =
         new StateChange(state)
             .put(ClusterLevel.newBuilder().setLevel(3).setMovesAllowed(true).build())
             .result();
-    assertThat(rules.refusal(write, 0, true)).contains("update the jar");
-    assertThat(rules.refusal(write, 3, false)).isNull();
+    assertThat(rules.rejectionReason(write, 0, true)).contains("update the jar");
+    assertThat(rules.rejectionReason(write, 3, false)).isNull();
   }
 
   /** The client of 0.1 drops the refusals of its search, and sends nothing without a leader. */
@@ -88,9 +88,9 @@ final class MetaRulesTest {
         new StateChange(state)
             .put(ClusterLevel.newBuilder().setLevel(3).setMovesAllowed(true).build())
             .result();
-    assertThat(rules.refusal(get("?", 0), 0, false)).isNull();
-    assertThat(rules.refusal(get("?", 1_024), 0, false)).contains("update the jar");
-    assertThat(rules.refusal(get("a", 0), 0, false)).contains("update the jar");
+    assertThat(rules.rejectionReason(get("?", 0), 0, false)).isNull();
+    assertThat(rules.rejectionReason(get("?", 1_024), 0, false)).contains("update the jar");
+    assertThat(rules.rejectionReason(get("a", 0), 0, false)).contains("update the jar");
   }
 
   @Test
@@ -110,7 +110,7 @@ final class MetaRulesTest {
 
   private String refusal(int group, Command.Builder command) {
     Request.Builder request = Request.newBuilder().setCommand(command.build().toByteString());
-    return rules.postponement(request.setGroup(group).build());
+    return rules.retryReason(request.setGroup(group).build());
   }
 
   private static Request get(String key, int maxValueBytes) {
@@ -121,16 +121,16 @@ final class MetaRulesTest {
 
   @Test
   void onlyTheNodesOfAReplicaMoveMayBeChangedWithoutTrust() {
-    assertThat(rules.hasOrders()).isFalse();
+    assertThat(rules.hasPlannedChanges()).isFalse();
     ReplicaMove.Builder move = ReplicaMove.newBuilder().setFrom(1).setTo(4);
     state =
         new StateChange(state)
             .put(state.specs().get(1).toBuilder().setReplicaMove(move).build())
             .result();
-    assertThat(rules.hasOrders()).isTrue();
-    assertThat(rules.isOrdered(replace(1, 1, 4))).isTrue();
+    assertThat(rules.hasPlannedChanges()).isTrue();
+    assertThat(rules.isPlanned(replace(1, 1, 4))).isTrue();
     assertThat(List.of(replace(1, 2, 4), replace(1, 1, 5), replace(META, 1, 4)))
-        .noneMatch(rules::isOrdered);
+        .noneMatch(rules::isPlanned);
   }
 
   private static ChangeMembersRequest replace(int group, int from, int to) {

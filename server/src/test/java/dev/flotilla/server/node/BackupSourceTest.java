@@ -275,7 +275,7 @@ final class BackupSourceTest {
   void aCutHasAGroupFromItsAdditionOn() throws Exception {
     assertThat(source.cut().getGroupsList()).extracting(CutGroup::getName).doesNotContain("events");
     new ClusterOperations(
-            StateStore.in(meta.store()), new AdminNodeCalls(admin), System::currentTimeMillis)
+            StateStore.backedBy(meta.store()), new AdminNodeCalls(admin), System::currentTimeMillis)
         .addGroup(
             new NewGroup("events", "mvcc", 0, List.of("n1", "n2", "n3")), ChangeOptions.DEFAULT)
         .join();

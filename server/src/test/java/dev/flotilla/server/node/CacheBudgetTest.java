@@ -18,16 +18,16 @@ final class CacheBudgetTest {
   @Test
   void laterReplicasStayWithinTheHeapAndGiveTheirPartBack() {
     CacheBudget budget = new CacheBudget(BUDGET);
-    budget.plan(1, group(1));
-    assertThat(budget.take(1, group(1))).isEqualTo(BUDGET);
-    int first = budget.take(1, group(2));
+    budget.register(1, group(1));
+    assertThat(budget.allocate(1, group(1))).isEqualTo(BUDGET);
+    int first = budget.allocate(1, group(2));
     long all = BUDGET + first;
     for (int id = 3; id <= 12; id++) {
-      all += budget.take(1, group(id));
+      all += budget.allocate(1, group(id));
     }
     assertThat(all).isLessThanOrEqualTo(BUDGET + BUDGET / 2);
 
     IntStream.rangeClosed(2, 12).forEach(id -> budget.release(1, id));
-    assertThat(budget.take(1, group(13))).isEqualTo(first);
+    assertThat(budget.allocate(1, group(13))).isEqualTo(first);
   }
 }

@@ -61,7 +61,9 @@ final class GrowingClusterTest {
     admin = new GrpcClusterAdmin(resources.network());
     operations =
         new ClusterOperations(
-            StateStore.in(meta.store()), new AdminNodeCalls(admin), System::currentTimeMillis);
+            StateStore.backedBy(meta.store()),
+            new AdminNodeCalls(admin),
+            System::currentTimeMillis);
     awaitState(state -> state.nodes().get(1).getIncarnation() != 0);
     file = file.withBootstrap(false);
   }
@@ -84,7 +86,7 @@ final class GrowingClusterTest {
             ClusterConfig.Endpoint.of(new HostPort("127.0.0.1", base - 1_080 + port)),
             ClusterConfig.Endpoint.of(new HostPort("127.0.0.1", base + port)),
             temp.resolve(folder))
-        .in("b");
+        .withZone("b");
   }
 
   private NodeInstance instance(ClusterConfig.Node node) throws IOException {
@@ -103,7 +105,7 @@ final class GrowingClusterTest {
     return await()
         .atMost(PATIENCE)
         .ignoreExceptions()
-        .until(() -> StateStore.in(meta.store()).read().join(), condition);
+        .until(() -> StateStore.backedBy(meta.store()).read().join(), condition);
   }
 
   private static String say(ClusterConfig.Node node, String line) throws IOException {
@@ -122,7 +124,7 @@ final class GrowingClusterTest {
         .isEqualTo("b");
 
     operations.removeNode("n1", ChangeOptions.DEFAULT).join();
-    assertThat(nodes.get(1).dismissed().get(PATIENCE.toSeconds(), TimeUnit.SECONDS).removed())
+    assertThat(nodes.get(1).stopRequested().get(PATIENCE.toSeconds(), TimeUnit.SECONDS).removed())
         .isTrue();
     stop(1);
     assertThatThrownBy(() -> instance(file.node(1))).hasMessageContaining("n1 was removed");
@@ -172,7 +174,7 @@ final class GrowingClusterTest {
     start(first);
     awaitState(state -> state.nodes().containsKey(2));
     nodes.put(-2, instance(newNode(2, 3, "twin")));
-    assertThat(nodes.get(-2).dismissed().get(PATIENCE.toSeconds(), TimeUnit.SECONDS).message())
+    assertThat(nodes.get(-2).stopRequested().get(PATIENCE.toSeconds(), TimeUnit.SECONDS).message())
         .contains("The id 2 belongs to n2, which runs at " + first.grpcAddress());
     assertThat(awaitState(_ -> true).nodes().get(2).getAddress()).isEqualTo(first.grpcAddress());
   }

@@ -22,7 +22,7 @@ class HostedGroupsTest {
   @Test
   void aNodeHostsWhatTheFileSaysAndWhatItHasLivedIn() throws Exception {
     ClusterConfig config = new LocalLayout(8_080, 3, 1).config("c", temp);
-    ClusterConfig joined = config.with(config.node(1).joining(List.of(3)));
+    ClusterConfig joined = config.with(config.node(1).withJoins(List.of(3)));
     assertThat(hostedBy(config, 1)).containsExactly("g1", "etcd", "meta");
     assertThat(hostedBy(joined, 1)).containsExactly("g1", "g3", "etcd", "meta");
 
@@ -35,15 +35,15 @@ class HostedGroupsTest {
   @Test
   void aFounderWithoutDataHasLostItUnlessItsGroupIsNew() throws Exception {
     ClusterConfig begins = new LocalLayout(8_080, 2, 1).config("c", temp);
-    ClusterConfig config = begins.withBootstrap(false).with(begins.node(1).joining(List.of(2)));
-    assertThat(HostedGroups.lostBy(begins, begins.node(1))).isEmpty();
-    assertThat(HostedGroups.lostBy(config, config.node(1)))
+    ClusterConfig config = begins.withBootstrap(false).with(begins.node(1).withJoins(List.of(2)));
+    assertThat(HostedGroups.withMissingData(begins, begins.node(1))).isEmpty();
+    assertThat(HostedGroups.withMissingData(config, config.node(1)))
         .extracting(ClusterConfig.Group::name)
         .containsExactly("g1", "etcd", "meta");
 
     Files.createDirectories(config.node(1).directory().resolve("groups/g1"));
     Files.createDirectories(config.node(1).directory().resolve("groups/g1001"));
     Files.createDirectories(config.node(1).directory().resolve("groups/g1002"));
-    assertThat(HostedGroups.lostBy(config, config.node(1))).isEmpty();
+    assertThat(HostedGroups.withMissingData(config, config.node(1))).isEmpty();
   }
 }

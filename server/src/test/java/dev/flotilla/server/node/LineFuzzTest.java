@@ -26,18 +26,18 @@ class LineFuzzTest {
   private final LineProtocol commands = new LineProtocol(() -> layout, config.node(1), node);
   private int decisions;
 
-  private final FirstLine.Listener listener =
-      new FirstLine.Listener() {
+  private final FirstLineDecoder.Listener listener =
+      new FirstLineDecoder.Listener() {
         @Override
-        public void http(Channel connection) {
+        public void onHttp(Channel connection) {
           decisions++;
         }
 
         @Override
-        public void command(Channel connection, ByteString line) {
+        public void onCommand(Channel connection, ByteString line) {
           decisions++;
           int before = node.submitted.get();
-          CompletableFuture<Map<String, ?>> answer = commands.answer(line, () -> true);
+          CompletableFuture<Map<String, ?>> answer = commands.execute(line, () -> true);
           boolean executed = node.submitted.get() > before;
           assertThat(answer.isDone()).isNotEqualTo(executed);
           if (!executed) {
@@ -46,7 +46,7 @@ class LineFuzzTest {
         }
 
         @Override
-        public void refused(Channel connection, Map<String, ?> reason) {
+        public void onRejected(Channel connection, Map<String, ?> reason) {
           decisions++;
         }
 
@@ -68,7 +68,7 @@ class LineFuzzTest {
             "GET /status?hash=true HTTP/1.1\r\nHost: x\r\n\r\n")
         .run(input -> {
           decisions = 0;
-          EmbeddedChannel channel = new EmbeddedChannel(new FirstLine(1_000, listener));
+          EmbeddedChannel channel = new EmbeddedChannel(new FirstLineDecoder(1_000, listener));
           int half = input.length / 2;
           channel.writeInbound(Unpooled.copiedBuffer(input, 0, half));
           channel.writeInbound(Unpooled.copiedBuffer(input, half, input.length - half));

@@ -70,7 +70,7 @@ final class LineMoveTest {
                   return null;
                 });
     return new LineProtocol(() -> layout, config.node(1), node)
-        .answer(ByteString.copyFromUtf8("SET a 1"), () -> true)
+        .execute(ByteString.copyFromUtf8("SET a 1"), () -> true)
         .join();
   }
 

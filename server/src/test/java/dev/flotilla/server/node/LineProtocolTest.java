@@ -174,7 +174,7 @@ class LineProtocolTest {
           .atMost(60, TimeUnit.SECONDS)
           .pollInSameThread()
           .untilAsserted(() -> {
-            for (int i = 0; i < HttpPort.MAX_LARGE; i++) {
+            for (int i = 0; i < HttpPort.MAX_LARGE_BUFFERS; i++) {
               unfinished.add(new Socket("127.0.0.1", leaderPort));
               unfinished
                   .getLast()

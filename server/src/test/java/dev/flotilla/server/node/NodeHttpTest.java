@@ -188,7 +188,7 @@ class NodeHttpTest {
     CompletableFuture<NodeStatus> hangs = new CompletableFuture<>();
     node.answer = hangs;
     List<CompletableFuture<HttpResponse<String>>> slow = new ArrayList<>();
-    for (int i = 0; i < 2 * HttpPort.MAX_BUSY; i++) {
+    for (int i = 0; i < 2 * HttpPort.MAX_ACTIVE_REQUESTS; i++) {
       HttpRequest request =
           HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + server.port() + "/status"))
               .build();
@@ -212,11 +212,11 @@ class NodeHttpTest {
   void commandsThatTakeLongLeaveRoomForProbes() throws Exception {
     List<Socket> slow = new ArrayList<>();
     try {
-      for (int i = 0; i < HttpPort.MAX_BUSY; i++) {
+      for (int i = 0; i < HttpPort.MAX_ACTIVE_REQUESTS; i++) {
         slow.add(say("GET a\n"));
       }
-      await().until(() -> node.submitted.get() == HttpPort.MAX_BUSY);
-      for (int i = HttpPort.MAX_BUSY; i < HttpPort.MAX_CONNECTIONS; i++) {
+      await().until(() -> node.submitted.get() == HttpPort.MAX_ACTIVE_REQUESTS);
+      for (int i = HttpPort.MAX_ACTIVE_REQUESTS; i < HttpPort.MAX_CONNECTIONS; i++) {
         slow.add(say("GET a\n"));
         assertThat(slow.getLast().getInputStream().readAllBytes())
             .asString()
@@ -236,7 +236,7 @@ class NodeHttpTest {
     List<Socket> unfinished = new ArrayList<>();
     String large = "SET a " + "x".repeat(100_000);
     try {
-      for (int i = 0; i < HttpPort.MAX_LARGE; i++) {
+      for (int i = 0; i < HttpPort.MAX_LARGE_BUFFERS; i++) {
         unfinished.add(say(large));
       }
       try (Socket next = say(large + "\n")) {

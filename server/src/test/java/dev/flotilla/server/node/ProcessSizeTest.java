@@ -21,15 +21,15 @@ final class ProcessSizeTest {
     "65536, 8192, 1024, 41706"
   })
   void rocksDbGetsMostOfWhatTheJvmLeaves(long memory, long heap, long direct, long cache) {
-    RocksDbResources.Options engines = size(memory, heap, direct, 2).engines();
+    RocksDbResources.Options engines = size(memory, heap, direct, 2).rocksDbOptions();
     assertThat(engines.cacheBytes()).isEqualTo(cache * MIB);
     assertThat(engines.memtableBytes()).isLessThanOrEqualTo(engines.cacheBytes() / 2);
   }
 
   @Test
   void aLargerHeapIsTakenFromRocksDbDownToItsLeast() {
-    assertThat(size(4096, 2048, 1024, 2).engines().cacheBytes()).isEqualTo(522 * MIB);
-    assertThat(size(1024, 1024, 256, 2).engines().cacheBytes()).isEqualTo(48 * MIB);
+    assertThat(size(4096, 2048, 1024, 2).rocksDbOptions().cacheBytes()).isEqualTo(522 * MIB);
+    assertThat(size(1024, 1024, 256, 2).rocksDbOptions().cacheBytes()).isEqualTo(48 * MIB);
   }
 
   @ParameterizedTest
@@ -37,14 +37,14 @@ final class ProcessSizeTest {
   void threadsFollowTheCores(int cores, int loops, int flushes, int compactions) {
     ProcessSize size = size(16384, 4096, 1024, cores);
     assertThat(size.eventLoops(1)).isEqualTo(loops);
-    assertThat(size.engines().flushThreads()).isEqualTo(flushes);
-    assertThat(size.engines().compactionThreads()).isEqualTo(compactions);
+    assertThat(size.rocksDbOptions().flushThreads()).isEqualTo(flushes);
+    assertThat(size.rocksDbOptions().compactionThreads()).isEqualTo(compactions);
   }
 
   @Test
   void aProcessWithoutTheSettingStaysSmallOnAnyMachine() {
     ProcessSize size = size(0, 1024, 0, 64);
-    assertThat(size.engines()).isEqualTo(RocksDbResources.Options.DEFAULT);
+    assertThat(size.rocksDbOptions()).isEqualTo(RocksDbResources.Options.DEFAULT);
     assertThat(size.eventLoops(1)).isEqualTo(1);
     assertThat(size.eventLoops(9)).isEqualTo(9);
   }
@@ -52,7 +52,7 @@ final class ProcessSizeTest {
   @Test
   void theQueuesOfTwoGroupsFitIntoTheSmallestHeap() {
     long heap = 128 * MIB;
-    var node = Tuning.DEFAULT.node(heap);
+    var node = Tuning.DEFAULT.nodeLimits(heap);
     var raft = Tuning.DEFAULT.raft(heap);
     long group = raft.maxUncommittedBytes() + raft.maxCachedBytes();
     assertThat(2 * node.maxQueuedBytes() + node.maxPeerBytes() + 2 * group).isEqualTo(68 * MIB);

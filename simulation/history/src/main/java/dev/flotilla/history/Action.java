@@ -12,7 +12,7 @@ public sealed interface Action {
   record Delete(Condition condition) implements Action {}
 
   /** Adds to a register that holds a number, unless the sum would be below {@code min}. */
-  record Increment(long by, long min) implements Action {}
+  record Increment(long delta, long min) implements Action {}
 
   record Get() implements Action {}
 
@@ -35,8 +35,8 @@ public sealed interface Action {
     return switch (this) {
       case Put(String value, Condition condition) -> "put " + value + condition.describe();
       case Delete(Condition condition) -> "delete" + condition.describe();
-      case Increment(long by, long min) ->
-          "increment by " + by + (min == Long.MIN_VALUE ? "" : ", not below " + min);
+      case Increment(long delta, long min) ->
+          "increment by " + delta + (min == Long.MIN_VALUE ? "" : ", not below " + min);
       case Get() -> "get";
       case Append(String element) -> "append " + element;
       case Elements() -> "elements";

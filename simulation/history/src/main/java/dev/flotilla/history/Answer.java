@@ -22,7 +22,7 @@ public sealed interface Answer {
    *
    * @param existed whether the key was present before
    */
-  record Counted(long revision, boolean existed, long sum) implements Answer {}
+  record Incremented(long revision, boolean existed, long sum) implements Answer {}
 
   /**
    * The result of an increment that had no effect, because the sum would have been below the
@@ -30,7 +30,7 @@ public sealed interface Answer {
    *
    * @param revision the key's revision, or 0 if the key is absent
    */
-  record TooLow(long revision, long value) implements Answer {}
+  record BelowMinimum(long revision, long value) implements Answer {}
 
   /**
    * The result of a write that had no effect, because its condition did not hold.
@@ -57,10 +57,10 @@ public sealed interface Answer {
   /** Returns a description for reports. */
   default String describe() {
     return switch (this) {
-      case Written(long revision, boolean existed) -> "written" + change(revision, existed);
-      case Counted(long revision, boolean existed, long sum) ->
-          "counted " + sum + change(revision, existed);
-      case TooLow(long revision, long value) ->
+      case Written(long revision, boolean existed) -> "written" + describeChange(revision, existed);
+      case Incremented(long revision, boolean existed, long sum) ->
+          "counted " + sum + describeChange(revision, existed);
+      case BelowMinimum(long revision, long value) ->
           "too low from " + value + (revision == 0 ? ", absent" : " @" + revision);
       case ConditionFailed(long revision) ->
           "condition failed, " + (revision == 0 ? "absent" : "is @" + revision);
@@ -71,7 +71,7 @@ public sealed interface Answer {
     };
   }
 
-  private static String change(long revision, boolean existed) {
+  private static String describeChange(long revision, boolean existed) {
     return " @" + revision + (existed ? ", existed" : ", was absent");
   }
 }

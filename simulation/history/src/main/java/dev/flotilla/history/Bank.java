@@ -1,6 +1,6 @@
 package dev.flotilla.history;
 
-import dev.flotilla.history.RecordedTransaction.Ending;
+import dev.flotilla.history.RecordedTransaction.TxnOutcome;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -13,7 +13,7 @@ import java.util.TreeMap;
  */
 public final class Bank {
   /** The balances that an account may have, given that some transfers have an unknown outcome. */
-  private record Range(long least, long most) {}
+  private record Range(long min, long max) {}
 
   private final SortedMap<String, Range> accounts = new TreeMap<>();
   private final long total;
@@ -27,10 +27,10 @@ public final class Bank {
   /**
    * Records a transfer. Must be called once, after the client has stopped retrying the transfer.
    */
-  public synchronized void transferred(String from, String to, long amount, Ending ending) {
-    if (ending != Ending.REFUSED) {
-      change(from, -amount, ending == Ending.COMMITTED);
-      change(to, amount, ending == Ending.COMMITTED);
+  public synchronized void recordTransfer(String from, String to, long amount, TxnOutcome outcome) {
+    if (outcome != TxnOutcome.REFUSED) {
+      change(from, -amount, outcome == TxnOutcome.COMMITTED);
+      change(to, amount, outcome == TxnOutcome.COMMITTED);
     }
   }
 
@@ -42,8 +42,8 @@ public final class Bank {
     accounts.put(
         account,
         new Range(
-            range.least + (certain ? delta : Math.min(0, delta)),
-            range.most + (certain ? delta : Math.max(0, delta))));
+            range.min + (certain ? delta : Math.min(0, delta)),
+            range.max + (certain ? delta : Math.max(0, delta))));
   }
 
   /**
@@ -53,23 +53,24 @@ public final class Bank {
    * @return the violations, or an empty list if there are none
    */
   public synchronized List<String> audit(Map<String, Long> balances) {
-    List<String> wrong = new ArrayList<>();
+    List<String> violations = new ArrayList<>();
     long sum = 0;
     for (String account : accounts.keySet()) {
       Long balance = balances.get(account);
       if (balance == null) {
-        wrong.add(account + " is missing");
+        violations.add(account + " is missing");
       } else {
         sum += balance;
         if (balance < 0) {
-          wrong.add(account + " is overdrawn: " + balance);
+          violations.add(account + " is overdrawn: " + balance);
         }
       }
     }
     if (sum != total) {
-      wrong.add("the total is %d instead of %d: %s".formatted(sum, total, new TreeMap<>(balances)));
+      violations.add(
+          "the total is %d instead of %d: %s".formatted(sum, total, new TreeMap<>(balances)));
     }
-    return wrong;
+    return violations;
   }
 
   /**
@@ -78,15 +79,15 @@ public final class Bank {
    * difference.
    */
   public synchronized List<String> auditAtEnd(Map<String, Long> balances) {
-    List<String> wrong = new ArrayList<>(audit(balances));
+    List<String> violations = new ArrayList<>(audit(balances));
     accounts.forEach((account, range) -> {
       Long balance = balances.get(account);
-      if (balance != null && (balance < range.least || balance > range.most)) {
-        wrong.add(
+      if (balance != null && (balance < range.min || balance > range.max)) {
+        violations.add(
             "%s has %d, but its transfers leave %d to %d"
-                .formatted(account, balance, range.least, range.most));
+                .formatted(account, balance, range.min, range.max));
       }
     });
-    return wrong;
+    return violations;
   }
 }

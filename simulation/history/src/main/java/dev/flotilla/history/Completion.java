@@ -6,7 +6,7 @@ package dev.flotilla.history;
  */
 public sealed interface Completion {
   Completion REFUSED = new Refused();
-  Completion OPEN = new Open();
+  Completion INDETERMINATE = new Indeterminate();
 
   /** The operation took effect exactly once, with this response. */
   record Ok(Answer answer) implements Completion {}
@@ -18,5 +18,5 @@ public sealed interface Completion {
    * The outcome is unknown: the operation may have taken effect, may do so at any later time, or
    * may never do so.
    */
-  record Open() implements Completion {}
+  record Indeterminate() implements Completion {}
 }

@@ -33,7 +33,7 @@ public final class History {
     for (RecordedOperation operation : ordered) {
       boolean irrelevant =
           operation.completion() instanceof Completion.Refused
-              || (operation.isOpen() && operation.action().isRead());
+              || (operation.isIndeterminate() && operation.action().isRead());
       if (!irrelevant) {
         byKey.computeIfAbsent(operation.key(), _ -> new ArrayList<>()).add(operation);
       }
@@ -52,10 +52,10 @@ public final class History {
   }
 
   private static void rejectOverlaps(List<RecordedOperation> ordered) {
-    Map<Integer, Long> freeAtNanos = new HashMap<>();
+    Map<Integer, Long> lastReturnNanos = new HashMap<>();
     for (RecordedOperation operation : ordered) {
-      Long free = freeAtNanos.put(operation.process(), operation.returnNanos());
-      if (free != null && operation.callNanos() < free) {
+      Long previousReturn = lastReturnNanos.put(operation.process(), operation.returnNanos());
+      if (previousReturn != null && operation.callNanos() < previousReturn) {
         throw new IllegalArgumentException(
             "process " + operation.process() + " did two things at once: " + operation);
       }

@@ -43,21 +43,22 @@ public final class LinearizabilityChecker {
       if (round > 0) {
         maxSteps *= budget.growth();
       }
-      List<Map.Entry<String, List<RecordedOperation>>> later = new ArrayList<>();
+      List<Map.Entry<String, List<RecordedOperation>>> stillUndecided = new ArrayList<>();
       for (Map.Entry<String, List<RecordedOperation>> key : undecided) {
         List<RecordedOperation> operations = key.getValue();
-        Search<?> search = new Search<>(Model.of(operations.getFirst().action()), operations);
-        Search.Result result = search.run(maxSteps);
+        LinearizationSearch<?> search =
+            new LinearizationSearch<>(Model.of(operations.getFirst().action()), operations);
+        LinearizationSearch.Result result = search.run(maxSteps);
         steps += search.steps();
         switch (result) {
-          case EXPLAINED -> {}
-          case IMPOSSIBLE -> {
-            return new Explanation(key.getKey(), operations, maxSteps).violation();
+          case LINEARIZABLE -> {}
+          case NOT_LINEARIZABLE -> {
+            return new CounterexampleShrinker(key.getKey(), operations, maxSteps).shrink();
           }
-          case GIVEN_UP -> later.add(key);
+          case BUDGET_EXCEEDED -> stillUndecided.add(key);
         }
       }
-      undecided = later;
+      undecided = stillUndecided;
     }
     return undecided.isEmpty()
         ? new Verdict.Linearizable(history.byKey().size(), history.size(), steps)

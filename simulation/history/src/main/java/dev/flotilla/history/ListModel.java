@@ -16,9 +16,9 @@ final class ListModel implements Model<List<String>> {
   }
 
   @Override
-  public @Nullable List<String> answered(List<String> state, Action action, Answer answer) {
+  public @Nullable List<String> applyCompleted(List<String> state, Action action, Answer answer) {
     return switch (answer) {
-      case Answer.Done _ -> unanswered(state, action);
+      case Answer.Done _ -> applyIndeterminate(state, action);
       case Answer.Listed listed when action instanceof Action.Elements ->
           listed.elements().equals(state) ? state : null;
       default -> throw Model.unexpected(action + " -> " + answer);
@@ -26,7 +26,7 @@ final class ListModel implements Model<List<String>> {
   }
 
   @Override
-  public List<String> unanswered(List<String> state, Action action) {
+  public List<String> applyIndeterminate(List<String> state, Action action) {
     if (action instanceof Action.Append(String element)) {
       return Stream.concat(state.stream(), Stream.of(element)).toList();
     }
@@ -48,7 +48,7 @@ final class ListModel implements Model<List<String>> {
    * list does.
    */
   @Override
-  public boolean covers(List<String> state, List<String> other) {
+  public boolean subsumes(List<String> state, List<String> other) {
     return state.equals(other);
   }
 }

@@ -16,13 +16,13 @@ sealed interface Model<S> permits RegisterModel, ListModel {
    * Returns the state after an operation with the given response, or null if that response is
    * impossible in this state.
    */
-  @Nullable S answered(S state, Action action, Answer answer);
+  @Nullable S applyCompleted(S state, Action action, Answer answer);
 
   /**
    * Returns the state after a write with an unknown outcome takes effect, or null if the write
    * would change nothing, which is equivalent to its never happening.
    */
-  @Nullable S unanswered(S state, Action action);
+  @Nullable S applyIndeterminate(S state, Action action);
 
   /**
    * Returns the state's rank, a number that no operation decreases. A state cannot lead to a
@@ -43,7 +43,7 @@ sealed interface Model<S> permits RegisterModel, ListModel {
    * Returns whether every continuation that is possible from {@code other} is also possible from
    * {@code state}.
    */
-  boolean covers(S state, S other);
+  boolean subsumes(S state, S other);
 
   /** Returns the model of the object type to which the action belongs. */
   static Model<?> of(Action action) {

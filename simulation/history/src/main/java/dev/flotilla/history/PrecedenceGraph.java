@@ -90,7 +90,7 @@ final class PrecedenceGraph {
       }
       if (!nodes.get(start).removed) {
         int limit = best.isEmpty() ? transactions : best.size() - 1;
-        if (returnsTo(start, limit, reachedBy, reachedFrom)) {
+        if (findCycleThrough(start, limit, reachedBy, reachedFrom)) {
           best = path(start, reachedBy);
         }
         remove(nodes.get(start));
@@ -103,12 +103,12 @@ final class PrecedenceGraph {
    * Searches breadth-first for a cycle through {@code start} with at most {@code limit}
    * transactions, and returns whether there is one.
    */
-  private boolean returnsTo(int start, int limit, Edge[] reachedBy, int[] reachedFrom) {
-    Deque<Integer> round = new ArrayDeque<>(List.of(start));
-    for (int length = 1; length <= limit && !round.isEmpty(); length++) {
+  private boolean findCycleThrough(int start, int limit, Edge[] reachedBy, int[] reachedFrom) {
+    Deque<Integer> frontier = new ArrayDeque<>(List.of(start));
+    for (int length = 1; length <= limit && !frontier.isEmpty(); length++) {
       Deque<Integer> next = new ArrayDeque<>();
-      while (!round.isEmpty()) {
-        for (Edge edge : nodes.get(round.poll()).out) {
+      while (!frontier.isEmpty()) {
+        for (Edge edge : nodes.get(frontier.poll()).out) {
           steps++;
           if (!nodes.get(edge.to).removed && reachedFrom[edge.to] != start) {
             reachedFrom[edge.to] = start;
@@ -116,11 +116,11 @@ final class PrecedenceGraph {
             if (edge.to == start) {
               return true;
             }
-            (edge.to < transactions ? next : round).add(edge.to);
+            (edge.to < transactions ? next : frontier).add(edge.to);
           }
         }
       }
-      round = next;
+      frontier = next;
     }
     return false;
   }
@@ -140,21 +140,21 @@ final class PrecedenceGraph {
   }
 
   private void remove(Node first) {
-    Deque<Node> todo = new ArrayDeque<>(List.of(first));
-    while (!todo.isEmpty()) {
-      Node node = todo.poll();
+    Deque<Node> worklist = new ArrayDeque<>(List.of(first));
+    while (!worklist.isEmpty()) {
+      Node node = worklist.poll();
       if (node.removed) {
         continue;
       }
       node.removed = true;
       for (Edge edge : node.out) {
         if (--nodes.get(edge.to).predecessors == 0) {
-          todo.add(nodes.get(edge.to));
+          worklist.add(nodes.get(edge.to));
         }
       }
       for (Edge edge : node.in) {
         if (--nodes.get(edge.from).successors == 0) {
-          todo.add(nodes.get(edge.from));
+          worklist.add(nodes.get(edge.from));
         }
       }
     }

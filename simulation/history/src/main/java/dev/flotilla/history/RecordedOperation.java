@@ -29,38 +29,38 @@ public record RecordedOperation(
     if (returnNanos < callNanos) {
       throw new IllegalArgumentException("an answer before its call: operation " + id);
     }
-    if ((completion instanceof Completion.Open) != (returnNanos == NEVER)) {
+    if ((completion instanceof Completion.Indeterminate) != (returnNanos == NEVER)) {
       throw new IllegalArgumentException("open means without a return: operation " + id);
     }
   }
 
-  boolean isOpen() {
-    return completion instanceof Completion.Open;
+  boolean isIndeterminate() {
+    return completion instanceof Completion.Indeterminate;
   }
 
   /** Returns a copy with an unknown outcome, which is a weaker constraint. */
-  RecordedOperation opened() {
-    return ended(NEVER, Completion.OPEN);
+  RecordedOperation asIndeterminate() {
+    return withCompletion(NEVER, Completion.INDETERMINATE);
   }
 
-  RecordedOperation ended(long atNanos, Completion how) {
-    return new RecordedOperation(id, process, key, action, callNanos, atNanos, how);
+  RecordedOperation withCompletion(long atNanos, Completion newCompletion) {
+    return new RecordedOperation(id, process, key, action, callNanos, atNanos, newCompletion);
   }
 
   /** Returns a one-line description, with times in milliseconds since {@code originNanos}. */
   String describe(long originNanos) {
-    String end = isOpen() ? "..." : millis(returnNanos - originNanos);
+    String end = isIndeterminate() ? "..." : formatMillis(returnNanos - originNanos);
     String outcome =
         switch (completion) {
           case Completion.Ok ok -> ok.answer().describe();
           case Completion.Refused _ -> "refused";
-          case Completion.Open _ -> "?";
+          case Completion.Indeterminate _ -> "?";
         };
     return "%10s %10s  process %-3d %s -> %s"
-        .formatted(millis(callNanos - originNanos), end, process, action.describe(), outcome);
+        .formatted(formatMillis(callNanos - originNanos), end, process, action.describe(), outcome);
   }
 
-  private static String millis(long nanos) {
+  private static String formatMillis(long nanos) {
     return String.format(Locale.ROOT, "%.3f", nanos / 1e6);
   }
 }

@@ -18,7 +18,7 @@ import java.util.stream.Collectors;
  *     unknown
  */
 public record RecordedTransaction(
-    int id, List<Access> steps, long callNanos, long returnNanos, Ending ending) {
+    int id, List<Access> steps, long callNanos, long returnNanos, TxnOutcome outcome) {
 
   /** A transaction's read of or append to one key. */
   public sealed interface Access {
@@ -27,7 +27,7 @@ public record RecordedTransaction(
 
   /** A read of a whole list. An absent key reads as an empty list. */
   public record Read(String key, List<String> elements) implements Access {
-    private static final int SHOWN = 4;
+    private static final int MAX_SHOWN_ELEMENTS = 4;
 
     public Read {
       elements = List.copyOf(elements);
@@ -35,7 +35,7 @@ public record RecordedTransaction(
 
     @Override
     public String toString() {
-      int hidden = Math.max(0, elements.size() - SHOWN);
+      int hidden = Math.max(0, elements.size() - MAX_SHOWN_ELEMENTS);
       return "read %s = [%s%s]"
           .formatted(
               key,
@@ -53,7 +53,7 @@ public record RecordedTransaction(
   }
 
   /** The transaction's outcome as the client observed it. */
-  public enum Ending {
+  public enum TxnOutcome {
     COMMITTED,
     /** The transaction had no effect and never will have one. No guarantee applies to its reads. */
     REFUSED,
@@ -69,7 +69,7 @@ public record RecordedTransaction(
     if (returnNanos < callNanos) {
       throw new IllegalArgumentException("an answer before its call: transaction " + id);
     }
-    if ((ending == Ending.UNKNOWN) != (returnNanos == RecordedOperation.NEVER)) {
+    if ((outcome == TxnOutcome.UNKNOWN) != (returnNanos == RecordedOperation.NEVER)) {
       throw new IllegalArgumentException("unknown means without a return: transaction " + id);
     }
   }
@@ -85,8 +85,10 @@ public record RecordedTransaction(
         "%s, %.3f to %s, %s: %s",
         name(),
         callNanos / 1e6,
-        ending == Ending.UNKNOWN ? "..." : String.format(Locale.ROOT, "%.3f", returnNanos / 1e6),
-        ending.name().toLowerCase(Locale.ROOT),
+        outcome == TxnOutcome.UNKNOWN
+            ? "..."
+            : String.format(Locale.ROOT, "%.3f", returnNanos / 1e6),
+        outcome.name().toLowerCase(Locale.ROOT),
         steps.stream().map(Access::toString).collect(Collectors.joining(", ")));
   }
 }

@@ -27,8 +27,8 @@ public final class Recorder {
 
   private final LongSupplier monotonicNanos;
   private final Bounds bounds;
-  private final List<RecordedOperation> ended = new ArrayList<>();
-  private final Map<String, Integer> operationsOf = new HashMap<>();
+  private final List<RecordedOperation> completed = new ArrayList<>();
+  private final Map<String, Integer> operationCounts = new HashMap<>();
   private final List<Worker> workers = new ArrayList<>();
   private long lastNanos = Long.MIN_VALUE;
   private int nextProcess = 1;
@@ -58,12 +58,12 @@ public final class Recorder {
    * this reaches 0.
    */
   public synchronized int remainingCapacity(String key) {
-    return bounds.maxOperationsPerKey() - operationsOf.getOrDefault(key, 0);
+    return bounds.maxOperationsPerKey() - operationCounts.getOrDefault(key, 0);
   }
 
   /** Returns all operations so far. Operations in flight have an unknown outcome. */
   public synchronized History history() {
-    List<RecordedOperation> all = new ArrayList<>(ended);
+    List<RecordedOperation> all = new ArrayList<>(completed);
     for (Worker worker : workers) {
       if (worker.pending != null) {
         all.add(worker.pending.operation);
@@ -110,7 +110,7 @@ public final class Recorder {
         if (remainingCapacity(key) <= 0) {
           throw new IllegalStateException("no room for more operations on " + key);
         }
-        operationsOf.merge(key, 1, Integer::sum);
+        operationCounts.merge(key, 1, Integer::sum);
         RecordedOperation operation =
             new RecordedOperation(
                 nextId++,
@@ -119,7 +119,7 @@ public final class Recorder {
                 action,
                 nextTimestamp(),
                 RecordedOperation.NEVER,
-                Completion.OPEN);
+                Completion.INDETERMINATE);
         pending = new Pending(this, operation);
         return pending;
       }
@@ -141,7 +141,7 @@ public final class Recorder {
      * Records that an attempt had an unknown outcome and will be retried with the same client id
      * and sequence number. A later rejection then does not prove that the operation had no effect.
      */
-    public void attemptInDoubt() {
+    public void markInDoubt() {
       synchronized (Recorder.this) {
         inDoubt = true;
       }
@@ -161,7 +161,7 @@ public final class Recorder {
     public void refused() {
       synchronized (Recorder.this) {
         if (inDoubt) {
-          open();
+          indeterminate();
         } else {
           end(nextTimestamp(), Completion.REFUSED);
         }
@@ -169,9 +169,9 @@ public final class Recorder {
     }
 
     /** Records that the operation's outcome is unknown. */
-    public void open() {
+    public void indeterminate() {
       synchronized (Recorder.this) {
-        end(RecordedOperation.NEVER, Completion.OPEN);
+        end(RecordedOperation.NEVER, Completion.INDETERMINATE);
         worker.process = nextProcess++;
       }
     }
@@ -181,7 +181,7 @@ public final class Recorder {
         throw new IllegalStateException("operation " + operation.id() + " has ended already");
       }
       worker.pending = null;
-      ended.add(operation.ended(returnNanos, completion));
+      completed.add(operation.withCompletion(returnNanos, completion));
     }
   }
 }

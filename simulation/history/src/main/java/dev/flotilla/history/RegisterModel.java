@@ -29,8 +29,8 @@ final class RegisterModel implements Model<RegisterModel.State> {
       return value != null;
     }
 
-    boolean admits(long shown) {
-      return present() && (exact ? shown == revision : shown >= revision);
+    boolean allowsRevision(long observed) {
+      return present() && (exact ? observed == revision : observed >= revision);
     }
   }
 
@@ -42,33 +42,34 @@ final class RegisterModel implements Model<RegisterModel.State> {
   }
 
   @Override
-  public @Nullable State answered(State state, Action action, Answer answer) {
+  public @Nullable State applyCompleted(State state, Action action, Answer answer) {
     return switch (action) {
       case Action.Put put ->
           switch (answer) {
-            case Answer.Written written -> written(state, put.value(), put.condition(), written);
-            case Answer.ConditionFailed failed -> failed(state, put.condition(), failed.revision());
+            case Answer.Written written -> applyWrite(state, put.value(), put.condition(), written);
+            case Answer.ConditionFailed failed ->
+                applyFailedCondition(state, put.condition(), failed.revision());
             default -> throw Model.unexpected(answer);
           };
       case Action.Delete delete ->
           switch (answer) {
             case Answer.Written written when written.existed() ->
-                written(state, null, delete.condition(), written);
-            case Answer.Found taken ->
-                taken.value().equals(state.value())
-                        && state.admits(taken.revision())
+                applyWrite(state, null, delete.condition(), written);
+            case Answer.Found deleted ->
+                deleted.value().equals(state.value())
+                        && state.allowsRevision(deleted.revision())
                         && revisionBefore(state, delete.condition()) != IMPOSSIBLE
-                    ? new State(null, false, taken.revision() + 1)
+                    ? new State(null, false, deleted.revision() + 1)
                     : null;
-            case Answer.Written written -> foundNothing(state, delete, written) ? state : null;
+            case Answer.Written written -> isNoOpDelete(state, delete, written) ? state : null;
             case Answer.ConditionFailed failed ->
-                failed(state, delete.condition(), failed.revision());
+                applyFailedCondition(state, delete.condition(), failed.revision());
             default -> throw Model.unexpected(answer);
           };
       case Action.Get _ ->
           switch (answer) {
             case Answer.Found found ->
-                found.value().equals(state.value()) && state.admits(found.revision())
+                found.value().equals(state.value()) && state.allowsRevision(found.revision())
                     ? new State(state.value(), true, found.revision())
                     : null;
             case Answer.Absent _ -> state.present() ? null : state;
@@ -76,18 +77,19 @@ final class RegisterModel implements Model<RegisterModel.State> {
           };
       case Action.Increment increment ->
           switch (answer) {
-            case Answer.Counted counted ->
-                counted.sum() == value(state) + increment.by() && counted.sum() >= increment.min()
-                    ? written(
+            case Answer.Incremented counted ->
+                counted.sum() == numericValue(state) + increment.delta()
+                        && counted.sum() >= increment.min()
+                    ? applyWrite(
                         state,
                         Long.toString(counted.sum()),
                         Condition.NONE,
                         new Answer.Written(counted.revision(), counted.existed()))
                     : null;
-            case Answer.TooLow refused ->
-                refused.value() == value(state)
-                        && refused.value() + increment.by() < increment.min()
-                    ? shown(state, refused.revision())
+            case Answer.BelowMinimum refused ->
+                refused.value() == numericValue(state)
+                        && refused.value() + increment.delta() < increment.min()
+                    ? observeRevision(state, refused.revision())
                     : null;
             default -> throw Model.unexpected(answer);
           };
@@ -96,12 +98,12 @@ final class RegisterModel implements Model<RegisterModel.State> {
   }
 
   /** Returns the value as a number, treating an absent key as 0. */
-  private static long value(State state) {
+  private static long numericValue(State state) {
     return state.value() == null ? 0 : Long.parseLong(state.value());
   }
 
   @Override
-  public @Nullable State unanswered(State state, Action action) {
+  public @Nullable State applyIndeterminate(State state, Action action) {
     return switch (action) {
       case Action.Put put -> {
         long before = revisionBefore(state, put.condition());
@@ -112,7 +114,7 @@ final class RegisterModel implements Model<RegisterModel.State> {
         yield before == IMPOSSIBLE ? null : new State(null, false, before + 1);
       }
       case Action.Increment increment -> {
-        long sum = value(state) + increment.by();
+        long sum = numericValue(state) + increment.delta();
         yield sum < increment.min()
             ? null
             : new State(Long.toString(sum), false, state.revision() + 1);
@@ -128,27 +130,27 @@ final class RegisterModel implements Model<RegisterModel.State> {
 
   @Override
   public long rank(Answer answer) {
-    long shown =
+    long observed =
         switch (answer) {
           case Answer.Written written -> written.revision();
           case Answer.ConditionFailed failed -> failed.revision();
           case Answer.Found found -> found.revision();
-          case Answer.Counted counted -> counted.revision();
-          case Answer.TooLow refused -> refused.revision();
+          case Answer.Incremented counted -> counted.revision();
+          case Answer.BelowMinimum refused -> refused.revision();
           case Answer.Absent _, Answer.Done _, Answer.Listed _ -> 0;
         };
-    return shown == 0 ? UNRANKED : shown; // an absent key shows no revision
+    return observed == 0 ? UNRANKED : observed; // an absent key shows no revision
   }
 
   @Override
-  public boolean covers(State state, State other) {
+  public boolean subsumes(State state, State other) {
     return Objects.equals(state.value(), other.value())
         && (state.exact()
             ? other.exact() && state.revision() == other.revision()
             : state.revision() <= other.revision());
   }
 
-  private static boolean foundNothing(State state, Action.Delete delete, Answer.Written written) {
+  private static boolean isNoOpDelete(State state, Action.Delete delete, Answer.Written written) {
     return !state.present()
         && written.revision() == 0
         && (delete.condition() instanceof Condition.None
@@ -160,12 +162,12 @@ final class RegisterModel implements Model<RegisterModel.State> {
    *
    * @param value the new value, or null for the delete of a key that was present
    */
-  private static @Nullable State written(
+  private static @Nullable State applyWrite(
       State state, @Nullable String value, Condition condition, Answer.Written written) {
     long before = revisionBefore(state, condition);
-    boolean fits =
+    boolean consistent =
         before != IMPOSSIBLE && written.existed() == state.present() && written.revision() > before;
-    return fits ? new State(value, value != null, written.revision()) : null;
+    return consistent ? new State(value, value != null, written.revision()) : null;
   }
 
   /**
@@ -177,30 +179,32 @@ final class RegisterModel implements Model<RegisterModel.State> {
       case Condition.None _ -> state.revision();
       case Condition.Absent _ -> state.present() ? IMPOSSIBLE : state.revision();
       case Condition.Present _ -> state.present() ? state.revision() : IMPOSSIBLE;
-      case Condition.RevisionIs is -> state.admits(is.revision()) ? is.revision() : IMPOSSIBLE;
+      case Condition.RevisionIs expected ->
+          state.allowsRevision(expected.revision()) ? expected.revision() : IMPOSSIBLE;
     };
   }
 
-  private static @Nullable State failed(State state, Condition condition, long shown) {
-    boolean present = shown != 0;
+  private static @Nullable State applyFailedCondition(
+      State state, Condition condition, long observed) {
+    boolean present = observed != 0;
     boolean fails =
         switch (condition) {
           case Condition.None _ -> false;
           case Condition.Absent _ -> present;
           case Condition.Present _ -> !present;
-          case Condition.RevisionIs is -> !present || is.revision() != shown;
+          case Condition.RevisionIs expected -> !present || expected.revision() != observed;
         };
-    return fails ? shown(state, shown) : null;
+    return fails ? observeRevision(state, observed) : null;
   }
 
   /**
    * Returns the state after a response that only reveals the key's revision (0 for an absent key),
    * or null if that revision is impossible.
    */
-  private static @Nullable State shown(State state, long shown) {
-    if (shown == 0) {
+  private static @Nullable State observeRevision(State state, long observed) {
+    if (observed == 0) {
       return state.present() ? null : state;
     }
-    return state.admits(shown) ? new State(state.value(), true, shown) : null;
+    return state.allowsRevision(observed) ? new State(state.value(), true, observed) : null;
   }
 }

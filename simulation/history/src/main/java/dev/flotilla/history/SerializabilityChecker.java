@@ -5,8 +5,8 @@ import dev.flotilla.history.PrecedenceGraph.Edge;
 import dev.flotilla.history.PrecedenceGraph.Reason;
 import dev.flotilla.history.RecordedTransaction.Access;
 import dev.flotilla.history.RecordedTransaction.Append;
-import dev.flotilla.history.RecordedTransaction.Ending;
 import dev.flotilla.history.RecordedTransaction.Read;
+import dev.flotilla.history.RecordedTransaction.TxnOutcome;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * Checking a legal history takes linear time, plus one sort.
  */
 public final class SerializabilityChecker {
-  private static final int MAX_OF_A_KIND = 5;
+  private static final int MAX_ANOMALIES_PER_KIND = 5;
 
   /**
    * The result of a check.
@@ -73,11 +73,11 @@ public final class SerializabilityChecker {
   }
 
   /** A read that returned {@code length} elements appended by other transactions. */
-  private record Sighting(int reader, int length) {}
+  private record ObservedPrefix(int reader, int length) {}
 
   private static final class KeyOrder {
     final Map<String, Element> elements = new LinkedHashMap<>();
-    final List<Sighting> sightings = new ArrayList<>();
+    final List<ObservedPrefix> observedPrefixes = new ArrayList<>();
     List<String> longest = List.of();
     int longestReader;
     int lastReader = -1;
@@ -86,7 +86,7 @@ public final class SerializabilityChecker {
   private final List<RecordedTransaction> history;
   private final Map<String, KeyOrder> keys = new LinkedHashMap<>();
   private final BitSet effective = new BitSet();
-  private final Deque<Integer> unread = new ArrayDeque<>();
+  private final Deque<Integer> uncheckedReaders = new ArrayDeque<>();
   private final EnumMap<Kind, List<Anomaly>> anomalies = new EnumMap<>(Kind.class);
   private final PrecedenceGraph graph;
 
@@ -109,15 +109,15 @@ public final class SerializabilityChecker {
   private Report check() {
     for (int i = 0; i < history.size(); i++) {
       collectAppends(i);
-      if (history.get(i).ending() == Ending.COMMITTED) {
-        tookEffect(i);
+      if (history.get(i).outcome() == TxnOutcome.COMMITTED) {
+        markEffective(i);
       }
     }
-    while (!unread.isEmpty()) {
-      collectReads(unread.poll());
+    while (!uncheckedReaders.isEmpty()) {
+      collectReads(uncheckedReaders.poll());
     }
     keys.forEach(this::addDependencies);
-    addRealTime();
+    addRealTimeEdges();
     reportCycle(graph.shortestCycle());
     return new Report(
         effective.cardinality(), anomalies.values().stream().flatMap(List::stream).toList());
@@ -127,10 +127,10 @@ public final class SerializabilityChecker {
     return keys.computeIfAbsent(name, _ -> new KeyOrder());
   }
 
-  private void tookEffect(int transaction) {
+  private void markEffective(int transaction) {
     if (!effective.get(transaction)) {
       effective.set(transaction);
-      unread.add(transaction);
+      uncheckedReaders.add(transaction);
     }
   }
 
@@ -158,11 +158,11 @@ public final class SerializabilityChecker {
   private void collect(int reader, Read read, List<String> own) {
     KeyOrder key = key(read.key());
     List<String> seen = read.elements();
-    int foreign = seen.size() - own.size();
-    boolean seesOwn = foreign >= 0 && seen.subList(foreign, seen.size()).equals(own);
+    int foreignCount = seen.size() - own.size();
+    boolean seesOwn = foreignCount >= 0 && seen.subList(foreignCount, seen.size()).equals(own);
     if (!seesOwn) {
       report(Kind.OWN_WRITES, "a read of " + read.key() + " does not end with " + own, reader);
-    } else if (foreign > 0 && writerOf(key, seen.get(foreign - 1)) == reader) {
+    } else if (foreignCount > 0 && writerOf(key, seen.get(foreignCount - 1)) == reader) {
       report(Kind.OWN_WRITES, "a read of " + read.key() + " has a later append", reader);
     }
     key.lastReader = Math.max(key.lastReader, reader);
@@ -177,19 +177,19 @@ public final class SerializabilityChecker {
       }
     }
     for (int i = common; i < seen.size(); i++) {
-      order(reader, read, i);
+      checkNewElement(reader, read, i);
     }
     if (seen.size() > common) {
       key.longest = seen;
       key.longestReader = reader;
     }
     if (seesOwn) {
-      key.sightings.add(new Sighting(reader, foreign));
+      key.observedPrefixes.add(new ObservedPrefix(reader, foreignCount));
     }
   }
 
   /** Checks an element at a position that no earlier read has covered. */
-  private void order(int reader, Read read, int position) {
+  private void checkNewElement(int reader, Read read, int position) {
     String name = read.elements().get(position);
     Element element = key(read.key()).elements.get(name);
     String text = read.key() + " has " + name;
@@ -199,10 +199,10 @@ public final class SerializabilityChecker {
     }
     if (element.ordered) {
       report(Kind.DOUBLED, text + " twice", element.writer, reader);
-    } else if (history.get(element.writer).ending() == Ending.REFUSED) {
+    } else if (history.get(element.writer).outcome() == TxnOutcome.REFUSED) {
       report(Kind.FROM_REFUSED, text, element.writer, reader);
     } else {
-      tookEffect(element.writer);
+      markEffective(element.writer);
       if (element.previous != null
           && (position == 0 || !element.previous.equals(read.elements().get(position - 1)))) {
         report(Kind.TORN, text + ", but not after " + element.previous, element.writer, reader);
@@ -226,21 +226,22 @@ public final class SerializabilityChecker {
       addEdge(writers[i - 1], writers[i], Reason.WRITE_WRITE, name);
     }
     SequencedSet<Integer> sawAll = new LinkedHashSet<>();
-    for (Sighting sighting : key.sightings) {
-      if (sighting.length > 0) {
-        addEdge(writers[sighting.length - 1], sighting.reader, Reason.WRITE_READ, name);
+    for (ObservedPrefix prefix : key.observedPrefixes) {
+      if (prefix.length > 0) {
+        addEdge(writers[prefix.length - 1], prefix.reader, Reason.WRITE_READ, name);
       }
-      if (sighting.length < writers.length) {
-        addEdge(sighting.reader, writers[sighting.length], Reason.READ_WRITE, name);
+      if (prefix.length < writers.length) {
+        addEdge(prefix.reader, writers[prefix.length], Reason.READ_WRITE, name);
       } else {
-        sawAll.add(sighting.reader);
+        sawAll.add(prefix.reader);
       }
     }
     SequencedSet<Integer> unseen = unseenWriters(name, key);
     if (writers.length > 0) {
-      unseen.forEach(late -> addEdge(writers[writers.length - 1], late, Reason.WRITE_WRITE, name));
+      unseen.forEach(unseenWriter ->
+          addEdge(writers[writers.length - 1], unseenWriter, Reason.WRITE_WRITE, name));
     }
-    addBeforeUnseen(name, sawAll, unseen);
+    addEdgesToUnseenWriters(name, sawAll, unseen);
   }
 
   /**
@@ -262,26 +263,26 @@ public final class SerializabilityChecker {
     return unseen;
   }
 
-  private void addBeforeUnseen(
+  private void addEdgesToUnseenWriters(
       String name, SequencedSet<Integer> readers, SequencedSet<Integer> unseen) {
     if (readers.isEmpty() || unseen.isEmpty()) {
       return;
     }
     int junction = graph.addJunction();
     unseen.forEach(writer -> graph.add(junction, writer, Reason.READ_WRITE, name));
-    int firstOfBoth = -1;
+    int firstReaderAndWriter = -1;
     for (int reader : readers) {
       if (!unseen.contains(reader)) {
         graph.add(reader, junction, Reason.READ_WRITE, name);
-      } else if (firstOfBoth < 0) {
+      } else if (firstReaderAndWriter < 0) {
         // This reader is also an unseen writer, so an edge to the junction would create a false
         // cycle.
-        firstOfBoth = reader;
+        firstReaderAndWriter = reader;
         unseen.forEach(writer -> graph.add(reader, writer, Reason.READ_WRITE, name));
       } else {
         // This edge closes a cycle of length two, so further edges could not produce a shorter
         // cycle.
-        graph.add(reader, firstOfBoth, Reason.READ_WRITE, name);
+        graph.add(reader, firstReaderAndWriter, Reason.READ_WRITE, name);
       }
     }
   }
@@ -296,7 +297,7 @@ public final class SerializabilityChecker {
    * Adds the real-time order as a chain of junctions, one per response, that leads from each
    * response to every later invocation.
    */
-  private void addRealTime() {
+  private void addRealTimeEdges() {
     Deque<Integer> byReturn =
         effective.stream()
             .boxed()
@@ -337,7 +338,7 @@ public final class SerializabilityChecker {
 
   private void report(Kind kind, String text, int... transactions) {
     List<Anomaly> found = anomalies.computeIfAbsent(kind, _ -> new ArrayList<>());
-    if (found.size() < MAX_OF_A_KIND) {
+    if (found.size() < MAX_ANOMALIES_PER_KIND) {
       found.add(
           new Anomaly(
               kind, text, Arrays.stream(transactions).distinct().mapToObj(history::get).toList()));

@@ -1,7 +1,7 @@
 package dev.flotilla.history;
 
 import dev.flotilla.history.RecordedTransaction.Access;
-import dev.flotilla.history.RecordedTransaction.Ending;
+import dev.flotilla.history.RecordedTransaction.TxnOutcome;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongSupplier;
@@ -26,12 +26,12 @@ public final class TransactionRecorder {
    *
    * @param steps the transaction's appends, and the earlier reads that the transaction validates
    */
-  public synchronized Begun begin(List<? extends Access> steps) {
+  public synchronized PendingTransaction begin(List<? extends Access> steps) {
     int id = transactions.size() + 1;
     transactions.add(
         new RecordedTransaction(
-            id, List.copyOf(steps), nextTimestamp(), RecordedOperation.NEVER, Ending.UNKNOWN));
-    return new Begun(id - 1);
+            id, List.copyOf(steps), nextTimestamp(), RecordedOperation.NEVER, TxnOutcome.UNKNOWN));
+    return new PendingTransaction(id - 1);
   }
 
   /** Returns all transactions recorded so far. */
@@ -45,11 +45,11 @@ public final class TransactionRecorder {
   }
 
   /** A transaction in flight, whose outcome may be recorded at most once. */
-  public final class Begun {
+  public final class PendingTransaction {
     private final int index;
     private boolean inDoubt;
 
-    private Begun(int index) {
+    private PendingTransaction(int index) {
       this.index = index;
     }
 
@@ -66,7 +66,7 @@ public final class TransactionRecorder {
     /** Records that the transaction committed, with the steps that were passed to {@code begin}. */
     public void committed() {
       synchronized (TransactionRecorder.this) {
-        end(transactions.get(index).steps(), Ending.COMMITTED);
+        end(transactions.get(index).steps(), TxnOutcome.COMMITTED);
       }
     }
 
@@ -77,7 +77,7 @@ public final class TransactionRecorder {
      */
     public void committed(List<? extends Access> steps) {
       synchronized (TransactionRecorder.this) {
-        end(List.copyOf(steps), Ending.COMMITTED);
+        end(List.copyOf(steps), TxnOutcome.COMMITTED);
       }
     }
 
@@ -88,19 +88,20 @@ public final class TransactionRecorder {
     public void refused() {
       synchronized (TransactionRecorder.this) {
         if (!inDoubt) {
-          end(transactions.get(index).steps(), Ending.REFUSED);
+          end(transactions.get(index).steps(), TxnOutcome.REFUSED);
         }
       }
     }
 
-    private void end(List<Access> steps, Ending ending) {
-      RecordedTransaction begun = transactions.get(index);
-      if (begun.ending() != Ending.UNKNOWN) {
-        throw new IllegalStateException(begun.name() + " has ended already");
+    private void end(List<Access> steps, TxnOutcome ending) {
+      RecordedTransaction transaction = transactions.get(index);
+      if (transaction.outcome() != TxnOutcome.UNKNOWN) {
+        throw new IllegalStateException(transaction.name() + " has ended already");
       }
       transactions.set(
           index,
-          new RecordedTransaction(begun.id(), steps, begun.callNanos(), nextTimestamp(), ending));
+          new RecordedTransaction(
+              transaction.id(), steps, transaction.callNanos(), nextTimestamp(), ending));
     }
   }
 }

@@ -20,15 +20,18 @@ public sealed interface Verdict {
    * The operations on one key have no valid linearization.
    *
    * @param culprit the first operation, by response time, that cannot be linearized
-   * @param because a small set of contradictory operations, including the culprit, in invocation
-   *     order
+   * @param conflicting a small set of contradictory operations, including the culprit, in
+   *     invocation order
    * @param explanation a readable description of the violation
    */
   record Violation(
-      String key, RecordedOperation culprit, List<RecordedOperation> because, String explanation)
+      String key,
+      RecordedOperation culprit,
+      List<RecordedOperation> conflicting,
+      String explanation)
       implements Verdict {
     public Violation {
-      because = List.copyOf(because);
+      conflicting = List.copyOf(conflicting);
     }
   }
 

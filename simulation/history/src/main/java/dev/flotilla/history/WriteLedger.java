@@ -16,7 +16,7 @@ public final class WriteLedger {
   private enum WriteOutcome {
     OK,
     REFUSED,
-    OPEN
+    UNKNOWN
   }
 
   private final Map<String, WriteOutcome> outcomes = new TreeMap<>();
@@ -25,34 +25,37 @@ public final class WriteLedger {
    * The differences between the reported outcomes and the final read.
    *
    * @param lost the elements that were acknowledged but are absent
-   * @param doubled the elements that are present more than once
-   * @param revived the elements that are present although their write was rejected
-   * @param strange the elements that are present but were never written
+   * @param duplicated the elements that are present more than once
+   * @param refusedButPresent the elements that are present although their write was rejected
+   * @param neverWritten the elements that are present but were never written
    */
   public record Findings(
       int acked,
       List<String> lost,
-      List<String> doubled,
-      List<String> revived,
-      List<String> strange) {
-    public boolean clean() {
-      return lost.isEmpty() && doubled.isEmpty() && revived.isEmpty() && strange.isEmpty();
+      List<String> duplicated,
+      List<String> refusedButPresent,
+      List<String> neverWritten) {
+    public boolean isClean() {
+      return lost.isEmpty()
+          && duplicated.isEmpty()
+          && refusedButPresent.isEmpty()
+          && neverWritten.isEmpty();
     }
   }
 
   /** Records that the write was acknowledged. */
-  public void acked(String element) {
+  public void recordAcked(String element) {
     recordOutcome(element, WriteOutcome.OK);
   }
 
   /** Records that the write was rejected, and must therefore never take effect. */
-  public void refused(String element) {
+  public void recordRefused(String element) {
     recordOutcome(element, WriteOutcome.REFUSED);
   }
 
   /** Records that the outcome of the write is unknown. */
-  public void open(String element) {
-    recordOutcome(element, WriteOutcome.OPEN);
+  public void recordUnknown(String element) {
+    recordOutcome(element, WriteOutcome.UNKNOWN);
   }
 
   private synchronized void recordOutcome(String element, WriteOutcome outcome) {
@@ -73,16 +76,17 @@ public final class WriteLedger {
   /**
    * Compares the recorded outcomes with the final read.
    *
-   * @param times the number of occurrences of each element; an element without an entry is absent
+   * @param occurrences the number of occurrences of each element; an element without an entry is
+   *     absent
    */
-  public synchronized Findings judge(Map<String, Integer> times) {
-    Predicate<String> present = element -> times.getOrDefault(element, 0) > 0;
+  public synchronized Findings check(Map<String, Integer> occurrences) {
+    Predicate<String> present = element -> occurrences.getOrDefault(element, 0) > 0;
     return new Findings(
         ackedCount(),
         select(outcomes.keySet(), e -> outcomes.get(e) == WriteOutcome.OK && !present.test(e)),
-        select(outcomes.keySet(), e -> times.getOrDefault(e, 0) > 1),
+        select(outcomes.keySet(), e -> occurrences.getOrDefault(e, 0) > 1),
         select(outcomes.keySet(), e -> outcomes.get(e) == WriteOutcome.REFUSED && present.test(e)),
-        select(times.keySet(), e -> !outcomes.containsKey(e) && present.test(e)));
+        select(occurrences.keySet(), e -> !outcomes.containsKey(e) && present.test(e)));
   }
 
   private static List<String> select(Collection<String> elements, Predicate<String> wanted) {

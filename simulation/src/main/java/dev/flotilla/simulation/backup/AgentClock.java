@@ -1,8 +1,8 @@
 package dev.flotilla.simulation.backup;
 
 import dev.flotilla.raft.env.Clock;
+import dev.flotilla.simulation.world.CoverageMark;
 import dev.flotilla.simulation.world.HostClock;
-import dev.flotilla.simulation.world.Mark;
 import dev.flotilla.simulation.world.World;
 import java.time.Duration;
 
@@ -35,7 +35,7 @@ public final class AgentClock implements Clock {
 
   @Override
   public long wallMillis() {
-    world.marks().hitIf(offsetMillis != 0, Mark.AGENT_READ_A_WRONG_CLOCK);
+    world.marks().hitIf(offsetMillis != 0, CoverageMark.AGENT_READ_A_WRONG_CLOCK);
     return HostClock.wallMillisAt(world.timeline().nowNanos()) + offsetMillis;
   }
 }

@@ -34,12 +34,12 @@ import java.util.function.Function;
 final class BackupNodes {
 
   /** The backup components of one node process. */
-  record Parts(CutCoordinator coordinator, PinnedCheckpoints checkpoints) {}
+  record Components(CutCoordinator coordinator, PinnedCheckpoints checkpoints) {}
 
-  private final SimulatedControlPlane plane;
+  private final SimulatedControlPlane controlPlane;
   private final WriteChain chain;
   private final SplittableRandom random;
-  private final Map<Integer, Parts> parts = new TreeMap<>();
+  private final Map<Integer, Components> components = new TreeMap<>();
 
   /**
    * The maximum random delay of each request that a cut sends to a leader, which lets writes slip
@@ -47,27 +47,27 @@ final class BackupNodes {
    */
   private final long maxSkewNanos;
 
-  BackupNodes(World world, SimulatedControlPlane plane, WriteChain chain) {
+  BackupNodes(World world, SimulatedControlPlane controlPlane, WriteChain chain) {
 
-    this.plane = plane;
+    this.controlPlane = controlPlane;
     this.chain = chain;
     this.random = world.randomStream(22_001, 0);
     this.maxSkewNanos = 4_000_000L * (2 + random.nextInt(3));
-    world.onStart(host -> host.withoutDiskFaults(() -> started(host)));
+    world.onStart(host -> host.withoutDiskFaults(() -> onNodeStarted(host)));
   }
 
-  private void started(Host host) {
+  private void onNodeStarted(Host host) {
     RouterProcess process = Objects.requireNonNull(host.router());
     CutCoordinator coordinator =
         new CutCoordinator(
             Topology.META,
-            new Calls(process),
-            StateStore.in(process.meta()),
+            new SimulatedCutCalls(process),
+            StateStore.backedBy(process.metaStore()),
             process.environment());
     try {
-      parts.put(
+      components.put(
           host.id(),
-          new Parts(
+          new Components(
               coordinator,
               new PinnedCheckpoints(
                   host.runtime().backup(),
@@ -80,24 +80,24 @@ final class BackupNodes {
   }
 
   /** Returns the components of a node, which must be up. */
-  Parts of(Host host) {
-    return Objects.requireNonNull(parts.get(host.id()));
+  Components componentsOf(Host host) {
+    return Objects.requireNonNull(components.get(host.id()));
   }
 
   /** Makes one attempt to take a cut, on a node that believes it leads the metadata group. */
-  CompletableFuture<Cut> cut(Host host) {
-    return plane
+  CompletableFuture<Cut> takeCut(Host host) {
+    return controlPlane
         .stateOn(host.id())
-        .map(of(host).coordinator()::take)
+        .map(componentsOf(host).coordinator()::take)
         .orElseGet(() -> CompletableFuture.failedFuture(new IOException("meta is not known yet")));
   }
 
-  private final class Calls implements CutCalls {
+  private final class SimulatedCutCalls implements CutCalls {
     private static final long TIMEOUT_NANOS = 1_000_000_000L;
 
     private final RouterProcess caller;
 
-    Calls(RouterProcess caller) {
+    SimulatedCutCalls(RouterProcess caller) {
       this.caller = caller;
     }
 
@@ -105,7 +105,7 @@ final class BackupNodes {
     public CompletableFuture<Optional<HoldReply>> hold(
         int node, String address, HoldRequest request) {
       if (request.getLimitMillis() > 0) {
-        chain.hurry(maxSkewNanos * 3 / 2);
+        chain.speedUp(maxSkewNanos * 3 / 2);
       }
       return call(node, backup -> backup.hold(request));
     }
@@ -117,23 +117,23 @@ final class BackupNodes {
     }
 
     private <T> CompletableFuture<Optional<T>> call(
-        int node, Function<BackupHandler, CompletableFuture<T>> serve) {
-      CompletableFuture<Optional<T>> answer = new CompletableFuture<>();
+        int node, Function<BackupHandler, CompletableFuture<T>> handler) {
+      CompletableFuture<Optional<T>> response = new CompletableFuture<>();
       caller.after(
           random.nextLong(maxSkewNanos),
           () -> {
             var _ =
-                plane
+                controlPlane
                     .calls(caller)
                     .<T>call(
                         node,
                         (runtime, reply) -> {
-                          var _ = serve.apply(runtime.backup()).thenAccept(reply);
+                          var _ = handler.apply(runtime.backup()).thenAccept(reply);
                         })
-                    .thenAccept(answer::complete);
+                    .thenAccept(response::complete);
           });
-      caller.after(TIMEOUT_NANOS, () -> answer.complete(Optional.empty()));
-      return answer;
+      caller.after(TIMEOUT_NANOS, () -> response.complete(Optional.empty()));
+      return response;
     }
   }
 }

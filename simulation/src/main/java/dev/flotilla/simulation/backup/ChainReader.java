@@ -21,7 +21,7 @@ final class ChainReader {
    * Returns whether the state machine contains the write, or empty if its group does not serve the
    * key's slot.
    */
-  static Optional<Boolean> has(StateMachine machine, Write write) {
+  static Optional<Boolean> contains(StateMachine machine, Write write) {
     if (write.isInKeyspace()) {
       var range = RangeRequest.newBuilder().setKey(write.key());
       byte[] query =

@@ -10,7 +10,7 @@ import dev.flotilla.backup.storage.MemoryTarget;
 import dev.flotilla.backup.storage.Target;
 import dev.flotilla.proto.archive.v1.BackupManifest;
 import dev.flotilla.proto.archive.v1.ObjectReference;
-import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.CoverageMark;
 import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
 import java.io.IOException;
@@ -52,19 +52,19 @@ public final class CheckedTarget implements Target {
   /** The original contents of the currently corrupted objects, by name. */
   private final SortedMap<String, byte[]> originals = new TreeMap<>();
 
-  private final Consumer<String> pruned;
+  private final Consumer<String> onPruned;
 
   private boolean damaging;
   private boolean down;
-  private int writesToKill;
+  private int writesUntilKill;
 
   /**
    * Creates an empty target.
    *
-   * @param pruned receives the id of each backup that is deleted
+   * @param onPruned receives the id of each backup that is deleted
    */
-  CheckedTarget(World world, Consumer<String> pruned) {
-    this.pruned = pruned;
+  CheckedTarget(World world, Consumer<String> onPruned) {
+    this.onPruned = onPruned;
     this.world = world;
   }
 
@@ -81,7 +81,7 @@ public final class CheckedTarget implements Target {
    * 0.
    */
   public void killAgentAfter(int writes) {
-    writesToKill = writes;
+    writesUntilKill = writes;
   }
 
   /** Starts flipping one bit in each new backup, in an object that no other backup shares. */
@@ -96,23 +96,23 @@ public final class CheckedTarget implements Target {
   }
 
   private void damageNewest(Generation generation) {
-    List<ObjectReference> own =
+    List<ObjectReference> unshared =
         new ArrayList<>(ManifestObjects.objects(generation.backups().getLast()));
     generation.backups().reversed().stream()
         .skip(1)
-        .forEach(earlier -> own.removeAll(ManifestObjects.objects(earlier)));
-    if (!own.isEmpty()) {
-      String name = ObjectNames.objects(generation.name()) + own.getFirst().getName();
+        .forEach(earlier -> unshared.removeAll(ManifestObjects.objects(earlier)));
+    if (!unshared.isEmpty()) {
+      String name = ObjectNames.objects(generation.name()) + unshared.getFirst().getName();
       byte[] content = objects.get(name).orElseThrow();
       if (originals.putIfAbsent(name, content.clone()) == null) {
         content[content.length / 2] ^= 1;
         objects.put(name, content);
-        world.marks().hit(Mark.BACKUP_DAMAGED);
+        world.marks().hit(CoverageMark.BACKUP_DAMAGED);
       }
     }
   }
 
-  private boolean hasWholeBackup(String generation) throws IOException {
+  private boolean hasIntactBackup(String generation) throws IOException {
     return archive.generation(generation).backups().stream()
         .anyMatch(backup ->
             ManifestObjects.objects(backup).stream()
@@ -120,35 +120,35 @@ public final class CheckedTarget implements Target {
                     it -> originals.containsKey(ObjectNames.objects(generation) + it.getName())));
   }
 
-  private void reach() throws IOException {
+  private void requireReachable() throws IOException {
     if (down) {
-      world.marks().hit(Mark.TARGET_DOWN);
+      world.marks().hit(CoverageMark.TARGET_DOWN);
       throw new IOException("connection refused");
     }
   }
 
   @Override
   public void put(String name, byte[] content) throws IOException {
-    reach();
+    requireReachable();
     objects.put(name, content);
-    written(name, false);
+    afterWrite(name, false);
   }
 
   @Override
   public void delete(String name) throws IOException {
-    reach();
+    requireReachable();
     objects.delete(name);
-    written(name, true);
+    afterWrite(name, true);
   }
 
-  private void written(String name, boolean deleted) throws IOException {
+  private void afterWrite(String name, boolean deleted) throws IOException {
     String generation = name.substring(0, name.indexOf('/'));
     boolean isManifest = name.startsWith(ObjectNames.backups(generation));
     originals.remove(name);
     if (deleted && isManifest) {
-      world.marks().hit(Mark.BACKUP_PRUNED);
-      pruned.accept(name.substring(name.lastIndexOf('/') + 1));
-      if (!hasWholeBackup(generation)) {
+      world.marks().hit(CoverageMark.BACKUP_PRUNED);
+      onPruned.accept(name.substring(name.lastIndexOf('/') + 1));
+      if (!hasIntactBackup(generation)) {
         throw new Violation("a whole backup remains", "none is left after deleting " + name);
       }
     }
@@ -158,7 +158,7 @@ public final class CheckedTarget implements Target {
     if (damaging && isManifest && !deleted) {
       damageNewest(archive.generation(generation));
     }
-    if (writesToKill > 0 && --writesToKill == 0) {
+    if (writesUntilKill > 0 && --writesUntilKill == 0) {
       throw new AgentKilled();
     }
   }
@@ -166,7 +166,7 @@ public final class CheckedTarget implements Target {
   private void checkBackups(Generation generation, String write) {
     Set<String> stored = new TreeSet<>();
     generation.objects().forEach(object -> stored.add(object.name()));
-    Map<String, String> firstUser = new TreeMap<>();
+    Map<String, String> firstBackupByObject = new TreeMap<>();
     for (BackupManifest backup : generation.backups()) {
       for (ObjectReference object : ManifestObjects.objects(backup)) {
         if (!stored.contains(ObjectNames.objects(generation.name()) + object.getName())) {
@@ -174,22 +174,22 @@ public final class CheckedTarget implements Target {
               "every backup is whole after each write",
               "%s lacks %s after %s".formatted(backup.getId(), object.getName(), write));
         }
-        String first = firstUser.computeIfAbsent(object.getName(), _ -> backup.getId());
-        world.marks().hitIf(!first.equals(backup.getId()), Mark.OBJECT_SHARED);
+        String first = firstBackupByObject.computeIfAbsent(object.getName(), _ -> backup.getId());
+        world.marks().hitIf(!first.equals(backup.getId()), CoverageMark.OBJECT_SHARED);
       }
     }
   }
 
   @Override
   public Optional<byte[]> get(String name) throws IOException {
-    reach();
+    requireReachable();
     return objects.get(name);
   }
 
   @Override
-  public List<Listed> list(String folder) throws IOException {
-    reach();
-    return objects.list(folder);
+  public List<ObjectInfo> list(String prefix) throws IOException {
+    requireReachable();
+    return objects.list(prefix);
   }
 
   @Override

@@ -22,54 +22,54 @@ import java.util.TreeSet;
 final class CommittedLogs {
   private final Map<Integer, List<CommittedEntry>> logs = new TreeMap<>();
   private final Set<Long> leases = new TreeSet<>();
-  private long highestNumber;
+  private long maxRevisionOrIndex;
 
   /** Wraps a group's checker so that the applied entries are also recorded here. */
-  CommandChecker recording(int group, CommandChecker checker) {
+  CommandChecker withRecording(int group, CommandChecker checker) {
     List<CommittedEntry> log = logs.computeIfAbsent(group, _ -> new ArrayList<>());
     return new CommandChecker() {
       @Override
-      public void applied(CommittedEntry entry, List<byte[]> results) {
+      public void onApplied(CommittedEntry entry, List<byte[]> results) {
         log.add(entry);
-        noteNumber(entry.index());
+        recordRevisionOrIndex(entry.index());
         if (entry.fromClients()) {
-          results.forEach(result -> noteResult(group, result));
+          results.forEach(result -> recordResult(group, result));
         }
-        checker.applied(entry, results);
+        checker.onApplied(entry, results);
       }
 
       @Override
-      public void queried(int node, long index, byte[] query, byte[] result) {
-        checker.queried(node, index, query, result);
+      public void onQueried(int node, long index, byte[] query, byte[] result) {
+        checker.onQueried(node, index, query, result);
       }
     };
   }
 
-  private void noteResult(int group, byte[] bytes) {
+  private void recordResult(int group, byte[] bytes) {
     if (group >= Topology.KEYSPACE) {
       CommandResult result = Protobufs.parse(CommandResult.parser(), bytes);
-      noteNumber(result.getRevision());
+      recordRevisionOrIndex(result.getRevision());
       leases.add(result.getLease());
     } else {
-      noteNumber(
+      recordRevisionOrIndex(
           Protobufs.parse(dev.flotilla.proto.kv.v1.CommandResult.parser(), bytes).getRevision());
     }
   }
 
-  void noteNumber(long number) {
-    highestNumber = Math.max(highestNumber, number);
+  void recordRevisionOrIndex(long number) {
+    maxRevisionOrIndex = Math.max(maxRevisionOrIndex, number);
   }
 
   /**
    * Returns the highest revision or log index so far. Clients see log indexes as the positions of
    * watches.
    */
-  long highestNumber() {
-    return highestNumber;
+  long maxRevisionOrIndex() {
+    return maxRevisionOrIndex;
   }
 
   /** Records a lease id, and returns whether the id is new. */
-  boolean noteLease(long id) {
+  boolean recordLeaseId(long id) {
     return leases.add(id);
   }
 

@@ -14,8 +14,8 @@ import dev.flotilla.raft.env.SimulatedDisk;
 import dev.flotilla.raft.replica.ReplicaCopies;
 import dev.flotilla.simulation.workload.WriteChain;
 import dev.flotilla.simulation.workload.WriteChain.Write;
+import dev.flotilla.simulation.world.CoverageMark;
 import dev.flotilla.simulation.world.Host;
-import dev.flotilla.simulation.world.Mark;
 import dev.flotilla.simulation.world.RouterProcess;
 import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
@@ -33,24 +33,24 @@ import java.util.function.Consumer;
  */
 public final class RecoveryCheck {
   private final World world;
-  private final List<Consumer<List<Host>>> waiting = new ArrayList<>();
+  private final List<Consumer<List<Host>>> scheduledChecks = new ArrayList<>();
 
   RecoveryCheck(World world, WriteChain chain) {
     this.world = world;
-    chain.onAcked(this::acked);
+    chain.onAcked(this::onWriteAcked);
   }
 
   /**
    * Schedules the check for the next acknowledged write.
    *
-   * @param lose stops the given nodes
+   * @param stopNodes stops the given nodes
    */
-  public void atNextWrite(Consumer<List<Host>> lose) {
-    waiting.add(lose);
+  public void atNextWrite(Consumer<List<Host>> stopNodes) {
+    scheduledChecks.add(stopNodes);
   }
 
-  private void acked(Write write, int group) {
-    CoreStatus leader = waiting.isEmpty() ? null : world.leaderStatus(group);
+  private void onWriteAcked(Write write, int group) {
+    CoreStatus leader = scheduledChecks.isEmpty() ? null : world.leaderStatus(group);
     if (leader == null) {
       return;
     }
@@ -61,7 +61,9 @@ public final class RecoveryCheck {
           && status.role() == Role.FOLLOWER
           && status.lastTerm() == leader.term()
           && status.durableIndex() >= leader.commitIndex()) {
-        waiting.removeFirst().accept(hosts.stream().filter(other -> !other.equals(host)).toList());
+        scheduledChecks
+            .removeFirst()
+            .accept(hosts.stream().filter(other -> !other.equals(host)).toList());
         RouterProcess process = Objects.requireNonNull(host.router());
         var _ =
             host.runtime()
@@ -89,16 +91,17 @@ public final class RecoveryCheck {
             .build();
     try (Replay replay =
         log.replay(group, Workspace.inMemory(new SimulatedDisk()), ProgressMeter.silent())) {
-      if (!ChainReader.has(replay.machine(), write).orElse(true)) {
+      if (!ChainReader.contains(replay.machine(), write).orElse(true)) {
         throw new Violation(
             "a recovery keeps what the survivor has acknowledged",
             "%s of g%d lacks %s".formatted(log.description(), copy.getGroup(), write));
       }
-      world.marks().hit(Mark.SURVIVOR_RECOVERED);
+      world.marks().hit(CoverageMark.SURVIVOR_RECOVERED);
       world
           .marks()
           .hitIf(
-              log.committed().getIndex() < log.end().getIndex(), Mark.UNCOMMITTED_ENTRY_RECOVERED);
+              log.committed().getIndex() < log.end().getIndex(),
+              CoverageMark.UNCOMMITTED_ENTRY_RECOVERED);
       files.drop(copy.getFolder());
     } catch (IOException e) {
       throw new Violation("a survivor's copy can be replayed", e.toString(), e);

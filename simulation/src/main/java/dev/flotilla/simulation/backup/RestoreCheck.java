@@ -14,7 +14,7 @@ import dev.flotilla.backup.restore.RestoredCluster;
 import dev.flotilla.backup.write.CutFormat;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.control.state.ClusterState;
-import dev.flotilla.control.state.Genesis;
+import dev.flotilla.control.state.InitialClusterState;
 import dev.flotilla.control.state.StateKeys;
 import dev.flotilla.kv.KvCopy;
 import dev.flotilla.kv.KvOptions;
@@ -42,8 +42,8 @@ import dev.flotilla.simulation.model.MvccRequests;
 import dev.flotilla.simulation.redis.RedisWorkload;
 import dev.flotilla.simulation.workload.TxnWorkload;
 import dev.flotilla.simulation.workload.WriteChain.Write;
+import dev.flotilla.simulation.world.CoverageMark;
 import dev.flotilla.simulation.world.HostClock;
-import dev.flotilla.simulation.world.Mark;
 import dev.flotilla.simulation.world.Protobufs;
 import dev.flotilla.simulation.world.Topology;
 import dev.flotilla.simulation.world.Violation;
@@ -90,8 +90,8 @@ final class RestoreCheck {
   private final @Nullable TxnWorkload transactions;
   private final @Nullable RedisWorkload redis;
   private final SplittableRandom random;
-  private final Map<Integer, ClusterState> founded = new TreeMap<>();
-  private final @Nullable SurvivingCache cache;
+  private final Map<Integer, ClusterState> initialStates = new TreeMap<>();
+  private final @Nullable CacheRestoreCheck cache;
   private long nowMicros;
 
   RestoreCheck(
@@ -107,7 +107,7 @@ final class RestoreCheck {
     this.archive = archive;
     this.logs = logs;
     this.writes = writes;
-    this.cache = world.hasCaches() ? new SurvivingCache(world) : null;
+    this.cache = world.hasCaches() ? new CacheRestoreCheck(world) : null;
     this.random = world.randomStream(22_003, 0);
     // The restore uses the true time, which is behind the node clocks that faults have set ahead.
     this.nowMicros = HostClock.wallMillisAt(world.timeline().nowNanos()) * 1_000;
@@ -121,18 +121,19 @@ final class RestoreCheck {
   void check(List<TakenCut> cuts) throws IOException {
     List<Generation> generations = archive.generations();
     List<ArchivedCut> archived = new ArrayList<>(archive.cuts(generations.getFirst()));
-    archived.replaceAll(RestoreCheck::asTaken);
+    archived.replaceAll(RestoreCheck::withoutArchiveFields);
     for (TakenCut taken : cuts) {
       Workspace workspace = Workspace.inMemory(new SimulatedDisk());
-      long label = taken.cut().getLabelMillis();
+      long cutMillis = taken.cut().getLabelMillis();
       BitSet found;
-      if (archived.remove(CutFormat.archived(taken.cut()))) {
-        world.marks().hit(Mark.CUT_RESTORED_FROM_ARCHIVE);
+      if (archived.remove(CutFormat.toArchivedCut(taken.cut()))) {
+        world.marks().hit(CoverageMark.CUT_RESTORED_FROM_ARCHIVE);
         found =
-            restore(archive.choose(new RestoreGoal.Label(label), generations), taken, workspace);
+            restore(
+                archive.choose(new RestoreGoal.Label(cutMillis), generations), taken, workspace);
       } else {
-        world.marks().hit(Mark.CUT_RESTORED_FROM_LOGS);
-        found = rebuild(replay(taken.cut(), workspace), label, taken, workspace);
+        world.marks().hit(CoverageMark.CUT_RESTORED_FROM_LOGS);
+        found = rebuild(replay(taken.cut(), workspace), cutMillis, taken, workspace);
       }
       checkPrefix(taken, found);
     }
@@ -144,11 +145,11 @@ final class RestoreCheck {
         != writes.size()) {
       throw new Violation("the end of the archive has all that was archived", end.cut().toString());
     }
-    world.marks().hit(Mark.END_RESTORED);
+    world.marks().hit(CoverageMark.END_RESTORED);
   }
 
   /** Returns the cut without the fields that the backup service adds when archiving it. */
-  private static ArchivedCut asTaken(ArchivedCut archived) {
+  private static ArchivedCut withoutArchiveFields(ArchivedCut archived) {
     ArchivedCut.Builder cut = archived.toBuilder().clearClockMillis();
     cut.getPositionsBuilderList().forEach(CutPosition.Builder::clearAdded);
     return cut.build();
@@ -160,7 +161,7 @@ final class RestoreCheck {
         .marks()
         .hitIf(
             point.groups().stream().anyMatch(group -> group.getIndex() == 0),
-            Mark.ADDED_GROUP_RESTORED_FROM_ITS_LOG);
+            CoverageMark.ADDED_GROUP_RESTORED_FROM_ITS_LOG);
     try (ReplayedGroups groups =
         ReplayedGroups.of(archive, point, workspace, ProgressMeter.silent())) {
       return rebuild(groups.all(), point.cut().getMillis(), cut, workspace);
@@ -187,22 +188,27 @@ final class RestoreCheck {
    *     transaction
    */
   private BitSet rebuild(
-      List<Replay> old, long labelMillis, @Nullable TakenCut cut, Workspace workspace)
+      List<Replay> oldGroups, long cutMillis, @Nullable TakenCut cut, Workspace workspace)
       throws IOException {
     int count = 1 + random.nextInt(4);
     List<KvCopy> sharded =
-        old.stream().filter(Replay::isKv).map(it -> new KvCopy(it.engine())).toList();
-    world.marks().hitIf(sharded.size() != count, Mark.RESTORED_INTO_OTHER_GROUPS);
+        oldGroups.stream().filter(Replay::isKv).map(it -> new KvCopy(it.engine())).toList();
+    world.marks().hitIf(sharded.size() != count, CoverageMark.RESTORED_INTO_OTHER_GROUPS);
     world
         .marks()
-        .hitIf(sharded.stream().anyMatch(it -> !it.frozen().isEmpty()), Mark.CUT_WITH_FROZEN_SLOTS);
-    world.marks().hitIf(sharded.stream().anyMatch(it -> it.lockedKeys() > 0), Mark.CUT_WITH_LOCKS);
-    ClusterState state = founded.computeIfAbsent(count, RestoreCheck::clusterOf);
+        .hitIf(
+            sharded.stream().anyMatch(it -> !it.frozenSlots().isEmpty()),
+            CoverageMark.CUT_WITH_FROZEN_SLOTS);
+    world
+        .marks()
+        .hitIf(sharded.stream().anyMatch(it -> it.lockedKeys() > 0), CoverageMark.CUT_WITH_LOCKS);
+    ClusterState state = initialStates.computeIfAbsent(count, RestoreCheck::clusterOf);
     nowMicros += MICROS_BETWEEN_RESTORES;
     Rebuild.Options options =
-        new Rebuild.Options(nowMicros, labelMillis, 0, false, random.nextLong() | 1);
-    Optional<ByteString> quotas = quotasIn(old);
-    RestoredCluster cluster = Rebuild.of(old, state, options, workspace, ProgressMeter.silent());
+        new Rebuild.Options(nowMicros, cutMillis, 0, false, random.nextLong() | 1);
+    Optional<ByteString> quotas = quotasIn(oldGroups);
+    RestoredCluster cluster =
+        Rebuild.of(oldGroups, state, options, workspace, ProgressMeter.silent());
     SortedMap<Integer, StateMachine> machines = new TreeMap<>();
     for (RestoredCluster.Group group : cluster.groups()) {
       machines.put(
@@ -222,7 +228,7 @@ final class RestoreCheck {
     for (Write write : writes) {
       found.set(
           write.number(),
-          ChainReader.has(owner.apply(write), write)
+          ChainReader.contains(owner.apply(write), write)
               .orElseThrow(
                   () -> new Violation("a restored cluster serves all slots", write.toString())));
     }
@@ -230,7 +236,7 @@ final class RestoreCheck {
       cache.check(state.slots(), machines, writes, found);
     }
     if (transactions != null && cut != null) {
-      new RestoredTransactions(
+      new RestoredTransactionCheck(
               transactions,
               world.marks(),
               slot -> Objects.requireNonNull(machines.get(state.slots().groupOf(slot))))
@@ -240,11 +246,11 @@ final class RestoreCheck {
       redis.checkRestored(
           machines.headMap(Topology.KEYSPACE).values(), cut.beganNanos(), cut.endedNanos());
       for (Command commit : redis.largeCommitsAfter(cut.endedNanos())) {
-        int anchor = state.slots().groupOf(commit.getCommit().getAttempt().getAnchorSlot());
-        requireRefused(Objects.requireNonNull(machines.get(anchor)), commit);
+        int primary = state.slots().groupOf(commit.getCommit().getAttempt().getAnchorSlot());
+        requireRefused(Objects.requireNonNull(machines.get(primary)), commit);
       }
     }
-    checkNumbers(machines, owner);
+    checkCountersAdvanced(machines, owner);
     quotas.ifPresent(
         list -> checkQuotas(list, cluster, machines.headMap(Topology.KEYSPACE).values()));
     return found;
@@ -254,17 +260,17 @@ final class RestoreCheck {
    * Checks that the primary group ("anchor" on the wire) rejects a late Commit. The coordinator of
    * a large transaction may outlive a restore that has dropped its write intents.
    */
-  private void requireRefused(StateMachine anchor, Command commit) {
+  private void requireRefused(StateMachine primary, Command commit) {
     CommandResult result =
-        Protobufs.parse(CommandResult.parser(), apply(anchor, commit.toByteArray()));
+        Protobufs.parse(CommandResult.parser(), apply(primary, commit.toByteArray()));
     if (result.getStatus() != Status.STATUS_FENCED) {
       throw new Violation("a restore removes every primary lock", Protobufs.oneLine(result));
     }
-    world.marks().hit(Mark.LARGE_COMMIT_REFUSED_AFTER_RESTORE);
+    world.marks().hit(CoverageMark.LARGE_COMMIT_REFUSED_AFTER_RESTORE);
   }
 
-  private static Optional<ByteString> quotasIn(List<Replay> old) {
-    return old.stream()
+  private static Optional<ByteString> quotasIn(List<Replay> oldGroups) {
+    return oldGroups.stream()
         .filter(group -> !group.isKv() && group.name().equals(GroupView.META))
         .findFirst()
         .flatMap(meta -> MvccRestore.valueOf(meta.engine(), StateKeys.QUOTAS));
@@ -282,7 +288,7 @@ final class RestoreCheck {
     }
     List<Quota> quotas = Protobufs.parse(QuotaList.parser(), list).getQuotasList();
     QuotaChecks.requireCountedAfterRestore(quotas, cluster.origin().index(), groups);
-    world.marks().hitIf(!quotas.isEmpty(), Mark.QUOTA_RESTORED);
+    world.marks().hitIf(!quotas.isEmpty(), CoverageMark.QUOTA_RESTORED);
   }
 
   private static ClusterState clusterOf(int shardedGroups) {
@@ -291,7 +297,8 @@ final class RestoreCheck {
             IntStream.rangeClosed(1, shardedGroups), IntStream.of(Topology.KEYSPACE, Topology.META))
         .forEach(group -> groups.put(group, new TreeSet<>(List.of(1))));
     Topology topology = new Topology(1, groups, 0);
-    return new Genesis(topology.layout(), topology.ring(), KvSettings.DEFAULT.toProto(), List.of())
+    return new InitialClusterState(
+            topology.layout(), topology.ring(), KvSettings.DEFAULT.toProto(), List.of())
         .state();
   }
 
@@ -311,24 +318,24 @@ final class RestoreCheck {
     }
   }
 
-  private void checkNumbers(
+  private void checkCountersAdvanced(
       Map<Integer, StateMachine> machines, Function<Write, StateMachine> owner) {
     List<Long> numbers = new ArrayList<>();
     machines.values().forEach(machine -> numbers.add(machine.applied().index()));
     for (Write write : writes.subList(Math.max(0, writes.size() - REWRITTEN_KEYS), writes.size())) {
       numbers.add(rewrite(owner.apply(write), write));
     }
-    if (Collections.min(numbers) <= logs.highestNumber()) {
+    if (Collections.min(numbers) <= logs.maxRevisionOrIndex()) {
       throw new Violation(
           "numbers after a restore are above all earlier ones",
-          numbers + " after " + logs.highestNumber());
+          numbers + " after " + logs.maxRevisionOrIndex());
     }
-    numbers.forEach(logs::noteNumber);
+    numbers.forEach(logs::recordRevisionOrIndex);
     long lease =
-        inKeyspace(
+        applyMvcc(
                 Objects.requireNonNull(machines.get(Topology.KEYSPACE)), MvccRequests.grant(0, 60))
             .getLease();
-    if (lease == 0 || !logs.noteLease(lease)) {
+    if (lease == 0 || !logs.recordLeaseId(lease)) {
       throw new Violation("no lease id repeats after a restore", String.valueOf(lease));
     }
   }
@@ -336,7 +343,7 @@ final class RestoreCheck {
   /** Writes the key again, and returns its new revision. */
   private static long rewrite(StateMachine machine, Write write) {
     if (write.isInKeyspace()) {
-      return inKeyspace(
+      return applyMvcc(
               machine, MvccRequests.txn(MvccRequests.put(write.key().toStringUtf8(), "new")))
           .getRevision();
     }
@@ -344,7 +351,7 @@ final class RestoreCheck {
     return Protobufs.parse(CommandResult.parser(), apply(machine, put.toByteArray())).getRevision();
   }
 
-  private static dev.flotilla.proto.mvcc.v1.CommandResult inKeyspace(
+  private static dev.flotilla.proto.mvcc.v1.CommandResult applyMvcc(
       StateMachine machine, dev.flotilla.proto.mvcc.v1.Command command) {
     return Protobufs.parse(
         dev.flotilla.proto.mvcc.v1.CommandResult.parser(), apply(machine, command.toByteArray()));

@@ -12,12 +12,12 @@ import dev.flotilla.backup.service.ServiceTask;
 import dev.flotilla.backup.storage.MemoryTarget;
 import dev.flotilla.backup.write.WriterSession;
 import dev.flotilla.simulation.check.CommandChecker;
-import dev.flotilla.simulation.check.MetaChecker;
+import dev.flotilla.simulation.check.MetadataChecker;
 import dev.flotilla.simulation.control.SimulatedControlPlane;
 import dev.flotilla.simulation.redis.RedisWorkload;
 import dev.flotilla.simulation.workload.TxnWorkload;
 import dev.flotilla.simulation.workload.WriteChain;
-import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.CoverageMark;
 import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
 import java.io.IOException;
@@ -71,17 +71,19 @@ public final class SimulatedBackups {
    */
   public SimulatedBackups(
       World world,
-      SimulatedControlPlane plane,
-      MetaChecker meta,
+      SimulatedControlPlane controlPlane,
+      MetadataChecker metaChecker,
       @Nullable TxnWorkload transactions,
       @Nullable RedisWorkload redis) {
     this.redis = redis;
     this.transactions = transactions;
     this.world = world;
     this.chain = new WriteChain(world);
-    this.source = new SimulatedSource(world, plane, meta, new BackupNodes(world, plane, chain));
+    this.source =
+        new SimulatedSource(
+            world, controlPlane, metaChecker, new BackupNodes(world, controlPlane, chain));
     this.clock = new AgentClock(world);
-    this.target = new CheckedTarget(world, this::checkAge);
+    this.target = new CheckedTarget(world, this::checkRetention);
     this.recovery = new RecoveryCheck(world, chain);
     this.random = world.randomStream(22_004, 0);
     this.settings =
@@ -106,18 +108,19 @@ public final class SimulatedBackups {
    * Checks that a deleted backup was older than the retention period. This is required as long as
    * either the agent's clock or all nodes' clocks are correct.
    */
-  private void checkAge(String backup) {
+  private void checkRetention(String backup) {
     if (clock.hasJumped() && world.hosts().stream().anyMatch(host -> host.clock().hasJumped())) {
       return;
     }
-    long label = ObjectNames.millisOf(backup);
+    long cutMillis = ObjectNames.millisOf(backup);
     // A group's clock may lag slightly behind correct wall clocks.
-    long slackNanos = clock.hasJumped() ? settings.keep().toNanos() / 2 : 0;
-    long youngNanos = world.timeline().nowNanos() - settings.keep().toNanos() + slackNanos;
+    long slackNanos = clock.hasJumped() ? settings.retention().toNanos() / 2 : 0;
+    long retentionStartNanos =
+        world.timeline().nowNanos() - settings.retention().toNanos() + slackNanos;
     source.cuts().stream()
-        .filter(cut -> cut.cut().getLabelMillis() == label)
+        .filter(cut -> cut.cut().getLabelMillis() == cutMillis)
         .findFirst()
-        .filter(cut -> cut.beganNanos() > youngNanos)
+        .filter(cut -> cut.beganNanos() > retentionStartNanos)
         .ifPresent(_ -> {
           throw new Violation("one wrong clock deletes no young backup", backup);
         });
@@ -132,37 +135,37 @@ public final class SimulatedBackups {
   }
 
   /** Makes the agent's first task, which takes a cut and archives the logs, due immediately. */
-  public void cutSoon() {
+  public void requestCut() {
     dueNanos[0] = 0;
   }
 
   /**
    * Wraps a group's checker so that the applied entries are also recorded for the restore checks.
    */
-  public CommandChecker recording(int group, CommandChecker checker) {
-    return logs.recording(group, checker);
+  public CommandChecker withRecording(int group, CommandChecker checker) {
+    return logs.withRecording(group, checker);
   }
 
   /**
    * Runs the agent and the cluster until the given time. A task that has started by then runs to
    * completion.
    *
-   * @param cluster runs only the cluster until a given time
+   * @param runCluster runs only the cluster until a given time
    */
-  public void runUntil(long untilNanos, LongConsumer cluster) {
+  public void runUntil(long untilNanos, LongConsumer runCluster) {
     while (world.violation() == null && world.timeline().nowNanos() < untilNanos) {
       int next = 0;
       for (int i = 1; i < dueNanos.length; i++) {
         next = dueNanos[i] < dueNanos[next] ? i : next;
       }
-      cluster.accept(Math.min(untilNanos, dueNanos[next]));
+      runCluster.accept(Math.min(untilNanos, dueNanos[next]));
       if (world.violation() == null && dueNanos[next] <= untilNanos) {
-        step(next);
+        runTask(next);
       }
     }
   }
 
-  private void step(int task) {
+  private void runTask(int task) {
     try {
       if (tasks.isEmpty()) {
         start();
@@ -176,7 +179,7 @@ public final class SimulatedBackups {
       }
       restartLater();
     } catch (CheckedTarget.AgentKilled _) {
-      world.marks().hit(Mark.AGENT_KILLED);
+      world.marks().hit(CoverageMark.AGENT_KILLED);
       spool = random.nextBoolean() ? spool : new MemoryTarget();
       restartLater();
     }
@@ -194,7 +197,7 @@ public final class SimulatedBackups {
                 ProgressMeter.silent(),
                 line -> {
                   world.trace().note(0, line);
-                  world.marks().hitIf(line.contains("has a gap"), Mark.GAP_IN_ARCHIVE);
+                  world.marks().hitIf(line.contains("has a gap"), CoverageMark.GAP_IN_ARCHIVE);
                 })
             .tasks();
     dueNanos = new long[tasks.size()];
@@ -209,14 +212,14 @@ public final class SimulatedBackups {
    * Waits for the archive to catch up, and then restores and checks each cut. Must be called after
    * the cluster has converged.
    */
-  public void check(LongConsumer cluster) {
+  public void check(LongConsumer runCluster) {
     long beganNanos = world.timeline().nowNanos();
     try {
       while (world.violation() == null && !hasCaughtUp()) {
         if (world.timeline().nowNanos() - beganNanos > CATCH_UP_NANOS) {
           throw new Violation("the archive catches up in time", source.cuts().size() + " cuts");
         }
-        runUntil(world.timeline().nowNanos() + POLL_NANOS, cluster);
+        runUntil(world.timeline().nowNanos() + POLL_NANOS, runCluster);
       }
       if (world.violation() == null) {
         new RestoreCheck(world, target.archive(), logs, chain.writes(), transactions, redis)

@@ -4,7 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.control.backup.BackupRecords;
-import dev.flotilla.control.backup.VoidCutException;
+import dev.flotilla.control.backup.CutFailedException;
 import dev.flotilla.control.source.ClusterSource;
 import dev.flotilla.control.source.SourceCheckpoint;
 import dev.flotilla.control.source.SourceException;
@@ -28,10 +28,10 @@ import dev.flotilla.raft.BackupRefusedException;
 import dev.flotilla.raft.backup.PinnedCheckpoints;
 import dev.flotilla.raft.core.CoreStatus;
 import dev.flotilla.raft.core.Role;
-import dev.flotilla.simulation.check.MetaChecker;
+import dev.flotilla.simulation.check.MetadataChecker;
 import dev.flotilla.simulation.control.SimulatedControlPlane;
+import dev.flotilla.simulation.world.CoverageMark;
 import dev.flotilla.simulation.world.Host;
-import dev.flotilla.simulation.world.Mark;
 import dev.flotilla.simulation.world.Topology;
 import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
@@ -56,16 +56,16 @@ import org.jspecify.annotations.Nullable;
  * and progress) in a field instead of the metadata group.
  */
 final class SimulatedSource implements ClusterSource {
-  private static final long CALL_NANOS = 1_200_000_000L;
-  private static final long PATIENCE_NANOS = 800_000_000L;
-  private static final long RETRY_NANOS = 40_000_000L;
+  private static final long CALL_TIMEOUT_NANOS = 1_200_000_000L;
+  private static final long RETRY_TIMEOUT_NANOS = 800_000_000L;
+  private static final long RETRY_DELAY_NANOS = 40_000_000L;
 
   /** A small page size, so that reading a log takes several pages. */
   private static final int PAGE_BYTES = 16 << 10;
 
   /** The node's side of a remote call. */
-  private interface Serve<T> {
-    CompletableFuture<T> on(Host host) throws IOException;
+  private interface Handler<T> {
+    CompletableFuture<T> handle(Host host) throws IOException;
   }
 
   private interface Attempt<T> {
@@ -73,8 +73,8 @@ final class SimulatedSource implements ClusterSource {
   }
 
   private final World world;
-  private final SimulatedControlPlane plane;
-  private final MetaChecker meta;
+  private final SimulatedControlPlane controlPlane;
+  private final MetadataChecker metaChecker;
   private final BackupNodes nodes;
   private final SplittableRandom random;
   private final List<TakenCut> cuts = new ArrayList<>();
@@ -86,10 +86,14 @@ final class SimulatedSource implements ClusterSource {
    */
   private long metaMillis;
 
-  SimulatedSource(World world, SimulatedControlPlane plane, MetaChecker meta, BackupNodes nodes) {
+  SimulatedSource(
+      World world,
+      SimulatedControlPlane controlPlane,
+      MetadataChecker metaChecker,
+      BackupNodes nodes) {
     this.world = world;
-    this.plane = plane;
-    this.meta = meta;
+    this.controlPlane = controlPlane;
+    this.metaChecker = metaChecker;
     this.nodes = nodes;
     this.random = world.randomStream(22_002, 0);
   }
@@ -100,7 +104,7 @@ final class SimulatedSource implements ClusterSource {
   }
 
   private ClusterState state() throws SourceException {
-    return Optional.ofNullable(meta.state()).orElseThrow(() -> unavailable("meta is empty"));
+    return Optional.ofNullable(metaChecker.state()).orElseThrow(() -> unavailable("meta is empty"));
   }
 
   @Override
@@ -115,7 +119,7 @@ final class SimulatedSource implements ClusterSource {
   @Override
   public RecordReply record() throws SourceException {
     long millis =
-        repeat(() -> call(metaLeader(), host -> host.runtime().backup().timeOf(Topology.META)))
+        withRetries(() -> call(metaLeader(), host -> host.runtime().backup().timeOf(Topology.META)))
             .orElseThrow(() -> unavailable("the replica of meta has moved"))
             .millis();
     metaMillis = Math.max(metaMillis, millis);
@@ -177,9 +181,9 @@ final class SimulatedSource implements ClusterSource {
 
   @Override
   public Cut cut() throws SourceException {
-    return repeat(() -> {
+    return withRetries(() -> {
       long beganNanos = world.timeline().nowNanos();
-      Cut cut = call(metaLeader(), nodes::cut);
+      Cut cut = call(metaLeader(), nodes::takeCut);
       metaMillis = Math.max(metaMillis, cut.getLabelMillis());
       cuts.add(new TakenCut(cut, beganNanos, world.timeline().nowNanos()));
       world.trace().event(0, "cut", cuts.size(), cut.getLabelMillis(), 0);
@@ -193,7 +197,7 @@ final class SimulatedSource implements ClusterSource {
           .marks()
           .hitIf(
               clocks.getMax() - clocks.getMin() > Duration.ofMinutes(59).toMillis(),
-              Mark.CUT_WITH_CLOCKS_AN_HOUR_APART);
+              CoverageMark.CUT_WITH_CLOCKS_AN_HOUR_APART);
       return cut;
     });
   }
@@ -213,7 +217,7 @@ final class SimulatedSource implements ClusterSource {
 
   /** Returns the hosts with an open replica of the group, in random order. */
   private List<Host> replicasOf(int group) throws SourceException {
-    if (meta.isRemoved(group)) {
+    if (metaChecker.isRemoved(group)) {
       throw new SourceException(Reason.NO_SUCH_GROUP, "g" + group + " is removed");
     }
     List<Host> hosts = new ArrayList<>();
@@ -235,7 +239,7 @@ final class SimulatedSource implements ClusterSource {
             .setFromIndex(fromIndex)
             .setMaxBytes(Math.min(maxBytes, PAGE_BYTES))
             .build();
-    return repeat(() -> {
+    return withRetries(() -> {
       List<Host> replicas = replicasOf(group);
       replicas.sort(Comparator.comparing(host -> !leads(host, group)));
       SourceException failure = unavailable("no replica answers");
@@ -263,10 +267,10 @@ final class SimulatedSource implements ClusterSource {
             .orElse(0);
     OpenCheckpointRequest request =
         OpenCheckpointRequest.newBuilder().setGroup(group).setMinIndex(minIndex).build();
-    return repeat(() -> {
+    return withRetries(() -> {
       Host replica = replicasOf(group).getFirst();
       return new Checkpoint(
-          replica, call(replica, host -> nodes.of(host).checkpoints().open(request)));
+          replica, call(replica, host -> nodes.componentsOf(host).checkpoints().open(request)));
     });
   }
 
@@ -295,7 +299,8 @@ final class SimulatedSource implements ClusterSource {
 
     @Override
     public ByteString sha256(Part part) throws SourceException {
-      return fetch(host -> completedFuture(nodes.of(host).checkpoints().sha256(range(part))));
+      return fetch(
+          host -> completedFuture(nodes.componentsOf(host).checkpoints().sha256(range(part))));
     }
 
     @Override
@@ -331,25 +336,27 @@ final class SimulatedSource implements ClusterSource {
                 .setLength(Math.min(PinnedCheckpoints.MAX_READ_BYTES, part.length() - whole.size()))
                 .build();
         whole =
-            whole.concat(fetch(host -> completedFuture(nodes.of(host).checkpoints().read(piece))));
+            whole.concat(
+                fetch(host -> completedFuture(nodes.componentsOf(host).checkpoints().read(piece))));
       }
       return whole;
     }
 
-    private ByteString fetch(Serve<ByteString> serve) throws SourceException {
-      return repeat(() -> call(node, serve));
+    private ByteString fetch(Handler<ByteString> handler) throws SourceException {
+      return withRetries(() -> call(node, handler));
     }
 
     @Override
     public void close() {
       if (node.isUp()) {
-        node.withoutDiskFaults(() -> nodes.of(node).checkpoints().close(description.getId()));
+        node.withoutDiskFaults(
+            () -> nodes.componentsOf(node).checkpoints().close(description.getId()));
       }
     }
   }
 
-  private <T> T repeat(Attempt<T> attempt) throws SourceException {
-    long deadlineNanos = world.timeline().nowNanos() + PATIENCE_NANOS;
+  private <T> T withRetries(Attempt<T> attempt) throws SourceException {
+    long deadlineNanos = world.timeline().nowNanos() + RETRY_TIMEOUT_NANOS;
     while (true) {
       try {
         return attempt.run();
@@ -357,19 +364,20 @@ final class SimulatedSource implements ClusterSource {
         if (e.reason() != Reason.UNAVAILABLE || world.timeline().nowNanos() > deadlineNanos) {
           throw e;
         }
-        await(new CompletableFuture<>(), RETRY_NANOS);
+        await(new CompletableFuture<>(), RETRY_DELAY_NANOS);
       }
     }
   }
 
-  private <T> T call(Host host, Serve<T> serve) throws SourceException {
-    CompletableFuture<Optional<CompletableFuture<T>>> answer =
-        plane
+  private <T> T call(Host host, Handler<T> handler) throws SourceException {
+    CompletableFuture<Optional<CompletableFuture<T>>> response =
+        controlPlane
             .calls(world.balancers().getLast().process())
-            .call(host.id(), (_, reply) -> host.withoutDiskFaults(() -> serve(host, serve, reply)));
-    await(answer, CALL_NANOS);
+            .call(
+                host.id(), (_, reply) -> host.withoutDiskFaults(() -> serve(host, handler, reply)));
+    await(response, CALL_TIMEOUT_NANOS);
     CompletableFuture<T> served =
-        answer
+        response
             .getNow(Optional.empty())
             .orElseThrow(() -> unavailable("no answer from n" + host.id()));
     if (served.isCompletedExceptionally()) {
@@ -378,9 +386,10 @@ final class SimulatedSource implements ClusterSource {
     return served.resultNow();
   }
 
-  private static <T> void serve(Host host, Serve<T> serve, Consumer<CompletableFuture<T>> reply) {
+  private static <T> void serve(
+      Host host, Handler<T> handler, Consumer<CompletableFuture<T>> reply) {
     try {
-      CompletableFuture<T> served = serve.on(host);
+      CompletableFuture<T> served = handler.handle(host);
       var _ = served.whenComplete((_, _) -> reply.accept(served));
     } catch (IOException | BackupRefusedException e) {
       reply.accept(CompletableFuture.failedFuture(e));
@@ -388,7 +397,7 @@ final class SimulatedSource implements ClusterSource {
   }
 
   private SourceException translate(Throwable failure) {
-    world.marks().hitIf(failure instanceof VoidCutException, Mark.CUT_VOID);
+    world.marks().hitIf(failure instanceof CutFailedException, CoverageMark.CUT_VOID);
     Reason reason =
         failure instanceof BackupRefusedException refused
             ? switch (refused.reason()) {
@@ -405,18 +414,18 @@ final class SimulatedSource implements ClusterSource {
    * Runs the simulation until the future completes or the timeout passes. Throws any violation
    * found meanwhile, which stops the agent.
    */
-  private void await(CompletableFuture<?> answer, long nanos) {
+  private void await(CompletableFuture<?> response, long nanos) {
     long untilNanos = world.timeline().nowNanos() + nanos;
     do {
       Violation found = world.violation();
       if (found != null) {
         throw found;
       }
-    } while (!answer.isDone() && world.timeline().step(untilNanos));
+    } while (!response.isDone() && world.timeline().step(untilNanos));
   }
 
-  private static SourceException unavailable(String why) {
-    return new SourceException(Reason.UNAVAILABLE, why);
+  private static SourceException unavailable(String message) {
+    return new SourceException(Reason.UNAVAILABLE, message);
   }
 
   @Override

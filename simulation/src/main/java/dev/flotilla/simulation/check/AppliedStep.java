@@ -11,10 +11,10 @@ import dev.flotilla.simulation.world.Violation;
  * group's clock and the result.
  */
 record AppliedStep(int group, long index, long clockMillis, Command command, CommandResult result) {
-  Violation breaks(String rule, String how) {
+  Violation violation(String rule, String detail) {
     return new Violation(
         rule,
         "%s; g%d at %d: {%s} gave {%s}"
-            .formatted(how, group, index, oneLine(command), oneLine(result)));
+            .formatted(detail, group, index, oneLine(command), oneLine(result)));
   }
 }

@@ -7,7 +7,7 @@ import dev.flotilla.raft.fsm.CommittedEntry;
 import dev.flotilla.raft.fsm.NoSpaceException;
 import dev.flotilla.raft.fsm.StateMachine;
 import dev.flotilla.raft.fsm.Wake;
-import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.CoverageMark;
 import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
 import java.util.List;
@@ -17,10 +17,10 @@ import java.util.function.LongSupplier;
 /**
  * A decorator that checks the simulator's invariants on the calls to a replica's state machine.
  *
- * @param latestMillis supplies an upper bound for the group's clock
+ * @param maxClockMillis supplies an upper bound for the group's clock
  */
 record CheckedStateMachine(
-    int node, StateMachine machine, ApplyChecker checker, LongSupplier latestMillis, World world)
+    int node, StateMachine machine, ApplyChecker checker, LongSupplier maxClockMillis, World world)
     implements StateMachine {
   private static final int ENTRIES_PER_COUNTER_AUDIT = 64;
 
@@ -42,8 +42,8 @@ record CheckedStateMachine(
     try {
       results = machine.apply(entries);
     } catch (NoSpaceException e) {
-      world.marks().hit(Mark.NO_ROOM_TO_APPLY);
-      world.check(() -> checkUntouched(before));
+      world.marks().hit(CoverageMark.NO_ROOM_TO_APPLY);
+      world.check(() -> checkUnchanged(before));
       throw e;
     }
     world.check(() -> {
@@ -58,19 +58,20 @@ record CheckedStateMachine(
             "entries are applied in order", "n" + node + " after " + before.applied);
       }
       for (int i = 0; i < entries.size(); i++) {
-        checker.applied(node, entries.get(i), results.get(i));
+        checker.onApplied(node, entries.get(i), results.get(i));
       }
       // Scanning after every client write would be too slow. A wrong count persists, so a later
       // scan still finds it.
       if (entries.stream().anyMatch(entry -> !entry.fromClients())) {
-        QuotaChecks.requireRightCounts(machine, "n" + node + " at " + machine.applied());
+        QuotaChecks.requireCorrectUsage(machine, "n" + node + " at " + machine.applied());
       }
       if (entries.stream().anyMatch(entry -> entry.index() % ENTRIES_PER_COUNTER_AUDIT == 0)) {
-        StateAudits.requireRightCounters(machine, "n" + node + " at " + machine.applied());
+        StateAudits.requireCorrectKeyCounts(machine, "n" + node + " at " + machine.applied());
         // Pages that large transactions stage before they commit are gone by the end of a run, so
         // the audit for orphaned pages must also happen during the run.
-        if (machine instanceof KvStateMachine && world.marks().count(Mark.NEW_PAGES_STAGED) > 0) {
-          StateAudits.requireSound(machine, "n" + node + " at " + machine.applied());
+        if (machine instanceof KvStateMachine
+            && world.marks().count(CoverageMark.NEW_PAGES_STAGED) > 0) {
+          StateAudits.requireConsistent(machine, "n" + node + " at " + machine.applied());
         }
       }
       checker.checkState(node, machine.applied(), machine.stateHash());
@@ -79,16 +80,16 @@ record CheckedStateMachine(
   }
 
   private void checkTime(long groupMillis) {
-    long latest = latestMillis.getAsLong();
-    if (groupMillis > latest) {
+    long upperBound = maxClockMillis.getAsLong();
+    if (groupMillis > upperBound) {
       throw new Violation(
           "no single wall clock moves a group's time ahead",
-          "n" + node + " is at " + groupMillis + ", a quorum's clocks at most at " + latest);
+          "n" + node + " is at " + groupMillis + ", a quorum's clocks at most at " + upperBound);
     }
   }
 
   /** Checks that an operation that failed for lack of disk space had no effect. */
-  private void checkUntouched(State before) {
+  private void checkUnchanged(State before) {
     if (!state().equals(before)) {
       throw new Violation(
           "what found no room has no effect", "n" + node + " from " + before + " to " + state());
@@ -100,7 +101,7 @@ record CheckedStateMachine(
     byte[] result = machine.query(query, groupMillis);
     world.check(() -> {
       checkTime(groupMillis);
-      checker.queried(node, machine.applied().index(), query, result);
+      checker.onQueried(node, machine.applied().index(), query, result);
     });
     return result;
   }
@@ -157,7 +158,7 @@ record CheckedStateMachine(
     try {
       machine.install(directory);
     } catch (NoSpaceException e) {
-      world.check(() -> checkUntouched(before));
+      world.check(() -> checkUnchanged(before));
       throw e;
     }
     world.check(() -> {
@@ -166,9 +167,9 @@ record CheckedStateMachine(
             "snapshots never move a state back",
             "n" + node + " from " + before.applied + " to " + machine.applied());
       }
-      StateAudits.requireRightCounters(machine, "n" + node + " by a snapshot");
-      boolean hasQuota = QuotaChecks.requireRightCounts(machine, "n" + node + " by a snapshot");
-      world.marks().hitIf(hasQuota, Mark.QUOTA_IN_SNAPSHOT);
+      StateAudits.requireCorrectKeyCounts(machine, "n" + node + " by a snapshot");
+      boolean hasQuota = QuotaChecks.requireCorrectUsage(machine, "n" + node + " by a snapshot");
+      world.marks().hitIf(hasQuota, CoverageMark.QUOTA_IN_SNAPSHOT);
       checker.checkState(node, machine.applied(), machine.stateHash());
     });
   }

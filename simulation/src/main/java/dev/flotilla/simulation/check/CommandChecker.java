@@ -10,10 +10,10 @@ import java.util.List;
 public interface CommandChecker {
 
   /** Called once for each entry, in order, when the first replica has applied it. */
-  void applied(CommittedEntry entry, List<byte[]> results);
+  void onApplied(CommittedEntry entry, List<byte[]> results);
 
   /**
    * Called for each result of a client's query, with the log index that the replica had applied.
    */
-  void queried(int node, long index, byte[] query, byte[] result);
+  void onQueried(int node, long index, byte[] query, byte[] result);
 }

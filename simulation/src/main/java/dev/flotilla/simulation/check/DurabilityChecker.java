@@ -5,8 +5,8 @@ import dev.flotilla.proto.raft.v1.VoteRequest;
 import dev.flotilla.raft.core.CoreStatus;
 import dev.flotilla.raft.core.HardState;
 import dev.flotilla.raft.replica.ReplicaView;
-import dev.flotilla.simulation.world.Mark;
-import dev.flotilla.simulation.world.Marks;
+import dev.flotilla.simulation.world.CoverageMark;
+import dev.flotilla.simulation.world.CoverageMarks;
 import dev.flotilla.simulation.world.Violation;
 import java.util.HashMap;
 import java.util.Map;
@@ -21,7 +21,7 @@ final class DurabilityChecker {
   private record Campaign(long term, long lastTerm, long lastIndex) {}
 
   private final String name;
-  private final Marks marks;
+  private final CoverageMarks marks;
 
   /** The last vote request of each candidate. */
   private final Map<Integer, Campaign> campaigns = new HashMap<>();
@@ -32,7 +32,7 @@ final class DurabilityChecker {
   private long ackedIndex;
   private long ackedTerm;
 
-  DurabilityChecker(String name, Marks marks) {
+  DurabilityChecker(String name, CoverageMarks marks) {
     this.name = name;
     this.marks = marks;
   }
@@ -42,19 +42,19 @@ final class DurabilityChecker {
    * damaged disk. Resetting is safe because the new replica's messages do not count until the group
    * readmits it (H50).
    */
-  private void setIncarnation(long incarnationNow) {
-    if (incarnation == incarnationNow) {
+  private void setIncarnation(long newIncarnation) {
+    if (incarnation == newIncarnation) {
       return;
     }
-    marks.hitIf(incarnation != 0, Mark.REPLICA_TOOK_ANOTHER_IDENTITY);
-    incarnation = incarnationNow;
+    marks.hitIf(incarnation != 0, CoverageMark.REPLICA_TOOK_ANOTHER_IDENTITY);
+    incarnation = newIncarnation;
     votes.clear();
     term = 0;
     ackedIndex = 0;
     ackedTerm = 0;
   }
 
-  void asked(int candidate, long inTerm, VoteRequest request) {
+  void onVoteRequest(int candidate, long inTerm, VoteRequest request) {
     campaigns.put(
         candidate, new Campaign(inTerm, request.getLastLogTerm(), request.getLastLogIndex()));
   }
@@ -63,7 +63,7 @@ final class DurabilityChecker {
    * Checks that the candidate's log is at least as up to date as the voter's (H14). Skips the check
    * if a slow disk delayed the vote and a leader may have changed the voter's log meanwhile.
    */
-  private void checkFreshness(int candidate, long inTerm, CoreStatus status) {
+  private void checkCandidateUpToDate(int candidate, long inTerm, CoreStatus status) {
     Campaign campaign = campaigns.get(candidate);
     boolean late =
         status.term() != inTerm
@@ -94,15 +94,15 @@ final class DurabilityChecker {
       case PRE_VOTE_REQUEST, PRE_VOTE_REPLY -> {
         return;
       }
-      case VOTE_REQUEST -> votedFor(message.getTerm(), message.getFrom());
+      case VOTE_REQUEST -> recordVote(message.getTerm(), message.getFrom());
       case VOTE_REPLY -> {
         if (message.getVoteReply().getGranted()) {
-          votedFor(message.getTerm(), message.getTo());
-          checkFreshness(message.getTo(), message.getTerm(), log.status());
+          recordVote(message.getTerm(), message.getTo());
+          checkCandidateUpToDate(message.getTo(), message.getTerm(), log.status());
         }
       }
       case APPEND_ENTRIES_REPLY -> {
-        if (message.getAppendEntriesReply().getSuccess() && isForItsLeader(message, log)) {
+        if (message.getAppendEntriesReply().getSuccess() && isForCurrentLeader(message, log)) {
           recordAck(message.getAppendEntriesReply().getMatchIndex(), log);
         }
       }
@@ -116,11 +116,11 @@ final class DurabilityChecker {
    * deposed leader may have waited for a slow disk while the newer leader replaced the entries,
    * which is equivalent to a network delay.
    */
-  static boolean isForItsLeader(RaftMessage acknowledgement, ReplicaView view) {
+  static boolean isForCurrentLeader(RaftMessage acknowledgement, ReplicaView view) {
     return acknowledgement.getTerm() == view.status().term();
   }
 
-  private void votedFor(long inTerm, int candidate) {
+  private void recordVote(long inTerm, int candidate) {
     Integer known = votes.putIfAbsent(inTerm, candidate);
     if (known != null && known != candidate) {
       throw new Violation(
@@ -151,7 +151,7 @@ final class DurabilityChecker {
   }
 
   /** Records that a newer leader has replaced all entries after {@code index}. */
-  void truncatedAfter(long index, ReplicaView view) {
+  void onTruncatedAfter(long index, ReplicaView view) {
     if (index < ackedIndex) {
       ackedIndex = index;
       ackedTerm = index == 0 ? 0 : termAt(view, index);

@@ -49,7 +49,7 @@ final class DurableImage implements AutoCloseable {
   }
 
   /** Returns whether the group's log contains the entry or has compacted it. */
-  boolean holds(int group, long index, long term) {
+  boolean contains(int group, long index, long term) {
     GroupLog stored = log.group(group).orElse(null);
     if (stored == null || index > stored.lastIndex()) {
       return false;

@@ -7,10 +7,10 @@ import dev.flotilla.proto.health.v1.HealthMark;
 import dev.flotilla.proto.health.v1.Liveness;
 import dev.flotilla.proto.health.v1.Symptom;
 import dev.flotilla.simulation.check.NodeConditions.NodeCondition;
+import dev.flotilla.simulation.world.CoverageMark;
+import dev.flotilla.simulation.world.CoverageMarks;
 import dev.flotilla.simulation.world.Host;
 import dev.flotilla.simulation.world.HostClock;
-import dev.flotilla.simulation.world.Mark;
-import dev.flotilla.simulation.world.Marks;
 import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
 import java.util.List;
@@ -26,70 +26,71 @@ public record HealthChecker(World world, NodeConditions conditions) {
    * How long before a node is marked degraded the causing fault may have occurred. A health score
    * covers a sliding window, and must then stay bad for a while.
    */
-  private static final long SICKNESS_SPAN_NANOS =
+  private static final long FAULT_LOOKBACK_NANOS =
       PlacementLimits.HEALTH.window().plus(PlacementLimits.DEGRADED_AFTER).plusSeconds(2).toNanos();
 
-  public void changed(ClusterState before, ClusterState after) {
+  public void onStateChange(ClusterState before, ClusterState after) {
     for (int node : after.addresses().keySet()) {
-      HealthMark was = markOf(before, node);
-      HealthMark mark = markOf(after, node);
-      if (mark.getLiveness() != was.getLiveness()) {
-        checkLiveness(node, was.getLiveness(), mark.getLiveness());
+      HealthMark previous = healthOf(before, node);
+      HealthMark mark = healthOf(after, node);
+      if (mark.getLiveness() != previous.getLiveness()) {
+        checkLiveness(node, previous.getLiveness(), mark.getLiveness());
       }
       if (isDegraded(after, node) && !isDegraded(before, node)) {
-        checkSick(node, mark);
+        checkDegradedHadFault(node, mark);
         checkMinority(node, before, after);
       }
     }
   }
 
-  private static HealthMark markOf(ClusterState state, int node) {
+  private static HealthMark healthOf(ClusterState state, int node) {
     return state.health().getOrDefault(node, HealthMark.getDefaultInstance());
   }
 
   static boolean isDegraded(ClusterState state, int node) {
-    return markOf(state, node).getDegradedSinceMillis() != 0;
+    return healthOf(state, node).getDegradedSinceMillis() != 0;
   }
 
-  private void checkLiveness(int node, Liveness was, Liveness now) {
-    world.trace().note(0, "n" + node + " " + now);
-    Marks marks = world.marks();
-    marks.hitIf(now == Liveness.LIVENESS_SUSPECT, Mark.NODE_SUSPECT);
+  private void checkLiveness(int node, Liveness previous, Liveness current) {
+    world.trace().note(0, "n" + node + " " + current);
+    CoverageMarks marks = world.marks();
+    marks.hitIf(current == Liveness.LIVENESS_SUSPECT, CoverageMark.NODE_SUSPECT);
     marks.hitIf(
-        was == Liveness.LIVENESS_DEAD && now == Liveness.LIVENESS_ALIVE, Mark.DEAD_NODE_CAME_BACK);
-    if (now == Liveness.LIVENESS_DEAD) {
-      marks.hit(Mark.NODE_DECLARED_DEAD);
+        previous == Liveness.LIVENESS_DEAD && current == Liveness.LIVENESS_ALIVE,
+        CoverageMark.DEAD_NODE_CAME_BACK);
+    if (current == Liveness.LIVENESS_DEAD) {
+      marks.hit(CoverageMark.NODE_DECLARED_DEAD);
       long nowNanos = world.timeline().nowNanos();
-      if (!conditions.lastedUntilDead(node, NodeCondition.MAYBE_UNREPORTED, nowNanos)) {
+      if (!conditions.lastedForDeadTimeout(node, NodeCondition.MAYBE_UNREPORTED, nowNanos)) {
         throw new Violation("only a silent node is declared dead", "n" + node);
       }
     }
   }
 
-  private void checkSick(int node, HealthMark mark) {
+  private void checkDegradedHadFault(int node, HealthMark mark) {
     world.trace().note(0, "n" + node + " is degraded: " + mark.getReason());
     switch (mark.getSymptom()) {
-      case SYMPTOM_SLOW_FSYNC -> world.marks().hit(Mark.DEGRADED_FOR_ITS_DISK);
-      case SYMPTOM_PROCESS_PAUSES -> world.marks().hit(Mark.DEGRADED_FOR_PAUSES);
-      case SYMPTOM_PACKET_LOSS -> world.marks().hit(Mark.DEGRADED_FOR_PACKET_LOSS);
-      case SYMPTOM_NO_BALANCER -> world.marks().hit(Mark.DEGRADED_WITHOUT_BALANCERS);
+      case SYMPTOM_SLOW_FSYNC -> world.marks().hit(CoverageMark.DEGRADED_FOR_ITS_DISK);
+      case SYMPTOM_PROCESS_PAUSES -> world.marks().hit(CoverageMark.DEGRADED_FOR_PAUSES);
+      case SYMPTOM_PACKET_LOSS -> world.marks().hit(CoverageMark.DEGRADED_FOR_PACKET_LOSS);
+      case SYMPTOM_NO_BALANCER -> world.marks().hit(CoverageMark.DEGRADED_WITHOUT_BALANCERS);
       default -> {}
     }
     long atNanos = HostClock.timelineNanos(mark.getDegradedSinceMillis());
-    List<Integer> sick =
+    List<Integer> unhealthy =
         world.hosts().stream()
             .map(Host::id)
             .filter(each ->
                 conditions.durationBefore(
-                        each, NodeCondition.MAYBE_SICK, atNanos, SICKNESS_SPAN_NANOS)
+                        each, NodeCondition.MAYBE_UNHEALTHY, atNanos, FAULT_LOOKBACK_NANOS)
                     > 0)
             .toList();
     // A node has few links. If most lead to unhealthy nodes, failure detection cannot determine
     // which end is at fault.
-    boolean byLinks =
+    boolean isLinkSymptom =
         mark.getSymptom() == Symptom.SYMPTOM_PACKET_LOSS
             || mark.getSymptom() == Symptom.SYMPTOM_LATE_HEARTBEATS;
-    if (!sick.contains(node) && !(byLinks && sick.size() >= 2)) {
+    if (!unhealthy.contains(node) && !(isLinkSymptom && unhealthy.size() >= 2)) {
       throw new Violation("only a sick node is degraded", "n" + node + ": " + mark.getReason());
     }
   }

@@ -13,8 +13,8 @@ import dev.flotilla.proto.kv.v1.Snapshot;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.redis.view.RedisKeys;
-import dev.flotilla.simulation.world.Mark;
-import dev.flotilla.simulation.world.Marks;
+import dev.flotilla.simulation.world.CoverageMark;
+import dev.flotilla.simulation.world.CoverageMarks;
 import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.slot.Slots;
 import java.util.HashMap;
@@ -38,15 +38,16 @@ import org.jspecify.annotations.Nullable;
  * removed, so a header's keys count as possibly locked from its first Resolve to its last.
  */
 final class IntentChecker {
-  private static final String APPLIED = "intents are applied exactly if a decision lists them";
-  private static final String EXCLUSIVE = "nothing else changes or locks a key with an intent";
-  private static final String PRIMARY = "only its primary lock decides a large transaction";
+  private static final String APPLIED_RULE = "intents are applied exactly if a decision lists them";
+  private static final String EXCLUSIVE_RULE = "nothing else changes or locks a key with an intent";
+  private static final String PRIMARY_LOCK_RULE =
+      "only its primary lock decides a large transaction";
 
   /**
    * Identifies a header. All large attempts have the same ballot, so the random part of an
    * attempt's id suffices.
    */
-  private record Place(long attempt, int slot) {}
+  private record HeaderId(long attempt, int slot) {}
 
   private record Grant(long attempt, ByteString key) {}
 
@@ -78,22 +79,22 @@ final class IntentChecker {
       this.number = number;
     }
 
-    boolean isOpen() {
+    boolean isUndecided() {
       return !isCommitted && !isAborted && !isResolving;
     }
   }
 
-  private final Marks marks;
+  private final CoverageMarks marks;
   private final SlotOwnership owners;
   private final Predicate<ByteString> hasOrdinaryLock;
-  private final Map<Place, Header> headers = new LinkedHashMap<>();
+  private final Map<HeaderId, Header> headers = new LinkedHashMap<>();
   private final Set<Grant> grants = new HashSet<>();
-  private final Set<Place> applied = new HashSet<>();
+  private final Set<HeaderId> applied = new HashSet<>();
 
   /** The highest revision at which a large transaction has read each key. */
   private final Map<ByteString, Long> revisions = new HashMap<>();
 
-  IntentChecker(Marks marks, SlotOwnership owners, Predicate<ByteString> hasOrdinaryLock) {
+  IntentChecker(CoverageMarks marks, SlotOwnership owners, Predicate<ByteString> hasOrdinaryLock) {
     this.marks = marks;
     this.owners = owners;
     this.hasOrdinaryLock = hasOrdinaryLock;
@@ -103,48 +104,51 @@ final class IntentChecker {
     return headers.size();
   }
 
-  boolean mayLock(ByteString key) {
+  boolean mayBeLocked(ByteString key) {
     return headers.values().stream().anyMatch(header -> header.requested.contains(key));
   }
 
-  void requireFree(ByteString key) {
+  void requireUnlocked(ByteString key) {
     if (headers.values().stream().anyMatch(it -> !it.isResolving && it.reserved.contains(key))) {
-      throw new Violation(EXCLUSIVE, key.toStringUtf8());
+      throw new Violation(EXCLUSIVE_RULE, key.toStringUtf8());
     }
   }
 
   private @Nullable Header header(Attempt attempt, int slot) {
-    return headers.get(new Place(attempt.getRandom(), slot));
+    return headers.get(new HeaderId(attempt.getRandom(), slot));
   }
 
-  void stepped(AppliedStep step, LargeStep large) {
+  void checkStep(AppliedStep step, LargeStep large) {
     if (step.result().getStatus() != Status.STATUS_OK) {
-      marks.hitIf(step.result().getStatus() == Status.STATUS_FENCED, Mark.LARGE_STEP_FENCED);
+      marks.hitIf(
+          step.result().getStatus() == Status.STATUS_FENCED, CoverageMark.LARGE_STEP_FENCED);
       return;
     }
-    for (SlotLock taken : step.result().getLocksList()) {
-      Header header = open(step, new Place(large.getAttempt().getRandom(), taken.getSlot()), taken);
+    for (SlotLock acquired : step.result().getLocksList()) {
+      Header header =
+          getOrCreateHeader(
+              step, new HeaderId(large.getAttempt().getRandom(), acquired.getSlot()), acquired);
       if (large.getOpsCount() == 0) {
         header.leaseUntilMillis = step.clockMillis() + large.getLeaseMillis();
       }
     }
-    marks.hitIf(step.result().getMustAbort(), Mark.YOUNGER_ATTEMPT_DIED);
+    marks.hitIf(step.result().getMustAbort(), CoverageMark.YOUNGER_ATTEMPT_DIED);
     for (int i = 0; i < large.getOpsCount(); i++) {
       ByteString key = CommandOperation.of(large.getOps(i)).key(large.getOps(i));
-      owners.answered(step.group(), step.index(), Slots.of(key), Status.STATUS_OK);
+      owners.checkResponse(step.group(), step.index(), Slots.of(key), Status.STATUS_OK);
       Header header = header(large.getAttempt(), Slots.of(key));
       if (large.getKind() == LargeStep.Kind.KIND_LOCK) {
         if (header != null) {
-          locked(step, header, key, step.result().getWaitingOpsList().contains(i));
+          checkLock(step, header, key, step.result().getWaitingOpsList().contains(i));
         }
       } else if (header == null || header.hasOutcome || !header.granted.contains(key)) {
-        throw step.breaks(EXCLUSIVE, key.toStringUtf8() + " has no undecided intent");
+        throw step.violation(EXCLUSIVE_RULE, key.toStringUtf8() + " has no undecided intent");
       } else if (large.getKind() == LargeStep.Kind.KIND_STAGE) {
         header.hasStagedPages = true;
         marks.hit(
             large.getOps(i).getPut().getKeepParts()
-                ? Mark.EDITED_PAGES_STAGED
-                : Mark.NEW_PAGES_STAGED);
+                ? CoverageMark.EDITED_PAGES_STAGED
+                : CoverageMark.NEW_PAGES_STAGED);
       }
     }
   }
@@ -153,62 +157,63 @@ final class IntentChecker {
     return attempt.getAnchorSlot() == slot;
   }
 
-  private Header open(AppliedStep step, Place place, SlotLock taken) {
-    owners.answered(step.group(), step.index(), place.slot, Status.STATUS_OK);
-    Header header = headers.get(place);
+  private Header getOrCreateHeader(AppliedStep step, HeaderId headerId, SlotLock acquired) {
+    owners.checkResponse(step.group(), step.index(), headerId.slot, Status.STATUS_OK);
+    Header header = headers.get(headerId);
     if (header == null) {
-      owners.written(step.group(), place.slot, taken.getNumber());
-      marks.hitIf(applied.contains(place), Mark.LATE_STEP_CREATED_HEADER);
-      header = new Header(step.group(), taken.getNumber());
-      headers.put(place, header);
-    } else if (header.number != taken.getNumber()) {
-      throw step.breaks(APPLIED, "the header " + header.number + " is lost");
+      owners.recordRevision(step.group(), headerId.slot, acquired.getNumber());
+      marks.hitIf(applied.contains(headerId), CoverageMark.LATE_STEP_CREATED_HEADER);
+      header = new Header(step.group(), acquired.getNumber());
+      headers.put(headerId, header);
+    } else if (header.number != acquired.getNumber()) {
+      throw step.violation(APPLIED_RULE, "the header " + header.number + " is lost");
     } else if (header.hasOutcome) {
-      throw step.breaks(APPLIED, "a header with an outcome accepts a step");
+      throw step.violation(APPLIED_RULE, "a header with an outcome accepts a step");
     }
     return header;
   }
 
-  private void locked(AppliedStep step, Header header, ByteString key, boolean waits) {
-    boolean isFirst = !mayLock(key);
+  private void checkLock(AppliedStep step, Header header, ByteString key, boolean waits) {
+    boolean isFirst = !mayBeLocked(key);
     header.requested.add(key);
     if (waits) {
       if (isFirst) {
-        marks.hit(Mark.INTENT_QUEUED);
+        marks.hit(CoverageMark.INTENT_QUEUED);
         header.reserved.add(key);
       }
     } else if (hasOrdinaryLock.test(key)) {
-      throw step.breaks(EXCLUSIVE, key.toStringUtf8() + " has an ordinary lock");
+      throw step.violation(EXCLUSIVE_RULE, key.toStringUtf8() + " has an ordinary lock");
     } else if (!header.granted.contains(key)) {
       header.reserved.remove(key);
-      requireFree(key);
+      requireUnlocked(key);
       header.granted.add(key);
       grants.add(new Grant(step.command().getLargeStep().getAttempt().getRandom(), key));
       header.reserved.add(key);
     }
   }
 
-  void committed(AppliedStep step, Commit commit) {
+  void checkCommit(AppliedStep step, Commit commit) {
     for (SlotLock listed : commit.getLocksList()) {
       Header header = header(commit.getAttempt(), listed.getSlot());
       if (header == null || header.number != listed.getNumber() || header.isAborted) {
-        throw step.breaks(PRIMARY, "the header in slot " + listed.getSlot() + " was aborted");
+        throw step.violation(
+            PRIMARY_LOCK_RULE, "the header in slot " + listed.getSlot() + " was aborted");
       }
       header.isCommitted = true;
       header.hasOutcome |= isPrimary(commit.getAttempt(), listed.getSlot());
     }
-    marks.hit(Mark.LARGE_TXN_DECIDED);
+    marks.hit(CoverageMark.LARGE_TXN_DECIDED);
   }
 
-  void commitRefused(AppliedStep step, Commit commit) {
-    marks.hit(Mark.LARGE_COMMIT_FENCED);
+  void checkRejectedCommit(AppliedStep step, Commit commit) {
+    marks.hit(CoverageMark.LARGE_COMMIT_FENCED);
     for (SlotLock listed : commit.getLocksList()) {
       Header header = header(commit.getAttempt(), listed.getSlot());
       if (isPrimary(commit.getAttempt(), listed.getSlot())
           && header != null
           && header.number == listed.getNumber()
-          && header.isOpen()) {
-        throw step.breaks(PRIMARY, "it has its primary lock");
+          && header.isUndecided()) {
+        throw step.violation(PRIMARY_LOCK_RULE, "it has its primary lock");
       }
     }
   }
@@ -218,57 +223,60 @@ final class IntentChecker {
    * lower ballot than an intent that blocks it: the transaction would keep its locks while waiting,
    * and could deadlock with an intent that waits for them.
    */
-  void refused(AppliedStep step) {
-    LockedKey met = step.result().getLocked();
+  void checkLockConflict(AppliedStep step) {
+    LockedKey conflict = step.result().getLocked();
     if (step.command().hasPrepare()
-        && header(met.getAttempt(), met.getLock().getSlot()) != null
-        && step.command().getPrepare().getAttempt().getBallot() < met.getAttempt().getBallot()) {
-      throw step.breaks("ordinary transactions yield to intents", "its ballot is lower");
+        && header(conflict.getAttempt(), conflict.getLock().getSlot()) != null
+        && step.command().getPrepare().getAttempt().getBallot()
+            < conflict.getAttempt().getBallot()) {
+      throw step.violation("ordinary transactions yield to intents", "its ballot is lower");
     }
   }
 
   /** Checks an Abort that found no commit decision. */
-  void aborted(AppliedStep step, Attempt attempt) {
+  void checkAbort(AppliedStep step, Attempt attempt) {
     Header primary = header(attempt, attempt.getAnchorSlot());
     if (step.result().getStatus() == Status.STATUS_IN_PROGRESS) {
-      marks.hit(Mark.ABORT_MET_LEASE);
-    } else if (primary != null && primary.isOpen()) {
+      marks.hit(CoverageMark.ABORT_MET_LEASE);
+    } else if (primary != null && primary.isUndecided()) {
       if (step.clockMillis() < primary.leaseUntilMillis) {
-        throw step.breaks(PRIMARY, "its lease lasts until " + primary.leaseUntilMillis);
+        throw step.violation(
+            PRIMARY_LOCK_RULE, "its lease lasts until " + primary.leaseUntilMillis);
       }
       primary.isAborted = true;
       primary.hasOutcome = true;
-      marks.hit(Mark.LEASE_RAN_OUT);
+      marks.hit(CoverageMark.LEASE_RAN_OUT);
     }
   }
 
-  void resolved(AppliedStep step, Resolve resolve) {
+  void checkResolve(AppliedStep step, Resolve resolve) {
     boolean isLast = step.result().getStatus() == Status.STATUS_OK;
-    long done = isLast ? resolve.getLocksCount() : step.result().getNumber();
-    marks.hitIf(!isLast, Mark.RESOLVE_LEFT_INTENTS);
-    for (int i = 0; i < resolve.getLocksCount() && i <= done; i++) {
-      SlotLock named = resolve.getLocks(i);
-      Place place = new Place(resolve.getAttempt().getRandom(), named.getSlot());
-      Header header = headers.get(place);
+    long resolvedCount = isLast ? resolve.getLocksCount() : step.result().getNumber();
+    marks.hitIf(!isLast, CoverageMark.RESOLVE_LEFT_INTENTS);
+    for (int i = 0; i < resolve.getLocksCount() && i <= resolvedCount; i++) {
+      SlotLock slotLock = resolve.getLocks(i);
+      HeaderId headerId = new HeaderId(resolve.getAttempt().getRandom(), slotLock.getSlot());
+      Header header = headers.get(headerId);
       if (header == null) {
         continue;
       }
-      if (header.isCommitted != (named.getNumber() == header.number)) {
-        if (!header.isCommitted || !isPrimary(resolve.getAttempt(), place.slot)) {
-          throw step.breaks(
-              APPLIED, header.isCommitted ? "a listed header is dropped" : "none lists it");
+      if (header.isCommitted != (slotLock.getNumber() == header.number)) {
+        if (!header.isCommitted || !isPrimary(resolve.getAttempt(), headerId.slot)) {
+          throw step.violation(
+              APPLIED_RULE, header.isCommitted ? "a listed header is dropped" : "none lists it");
         }
-        marks.hit(Mark.STALE_ROLLBACK_IGNORED);
+        marks.hit(CoverageMark.STALE_ROLLBACK_IGNORED);
       }
       header.isResolving = true;
       header.hasOutcome |= i == 0;
-      if (i < done) {
-        headers.remove(place);
+      if (i < resolvedCount) {
+        headers.remove(headerId);
         if (header.isCommitted) {
-          applied.add(place);
+          applied.add(headerId);
         }
-        marks.hitIf(header.isCommitted && header.group != step.group(), Mark.INTENTS_MOVED);
-        marks.hitIf(!header.isCommitted && header.hasStagedPages, Mark.STAGED_PAGES_DROPPED);
+        marks.hitIf(header.isCommitted && header.group != step.group(), CoverageMark.INTENTS_MOVED);
+        marks.hitIf(
+            !header.isCommitted && header.hasStagedPages, CoverageMark.STAGED_PAGES_DROPPED);
       }
     }
   }
@@ -281,7 +289,7 @@ final class IntentChecker {
   /**
    * Checks a large transaction's snapshot read that was served from the newest state of its group.
    */
-  void read(Snapshot snapshot, QueryResult result) {
+  void checkRead(Snapshot snapshot, QueryResult result) {
     if (result.getLocked().getAttempt().equals(snapshot.getOwner())) {
       throw new Violation(
           "a large transaction never waits for itself", result.getLocked().getKey().toStringUtf8());

@@ -19,10 +19,10 @@ import dev.flotilla.raft.fsm.StateMachine;
 import dev.flotilla.raft.replica.ReplicaView;
 import dev.flotilla.raft.snapshot.SnapshotStore;
 import dev.flotilla.simulation.world.ClusterPlan;
+import dev.flotilla.simulation.world.CoverageMark;
+import dev.flotilla.simulation.world.CoverageMarks;
 import dev.flotilla.simulation.world.DeterministicRandom;
 import dev.flotilla.simulation.world.Host;
-import dev.flotilla.simulation.world.Mark;
-import dev.flotilla.simulation.world.Marks;
 import dev.flotilla.simulation.world.RunObserver;
 import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
@@ -48,24 +48,24 @@ public final class InvariantChecker implements RunObserver {
   private static final long CLOCK_TOLERANCE_MILLIS = 60_000;
 
   /** Sampling rate (1 in N) for checks of the durable disk image, which are expensive. */
-  private static final int IMAGE_EVERY = 40;
+  private static final int IMAGE_SAMPLE_RATE = 40;
 
-  private static final int BOUNDS_EVERY_PASSES = 500;
+  private static final int PASSES_PER_BOUNDS_CHECK = 500;
 
   /** The limit on a node's disk usage. A correct run needs only a fraction of it. */
   private static final long MAX_DISK_BYTES = 16L << 20;
 
   private static final long MAX_LOG_ENTRIES = 20_000;
-  private static final long FAR_BEHIND = 50;
+  private static final long FAR_BEHIND_ENTRIES = 50;
 
   private final World world;
   private final ClusterPlan plan;
   private final IntFunction<CommandChecker> commands;
   private final IntPredicate removed;
-  private final Marks marks;
-  private final Map<Integer, GroupLogs> logs = new TreeMap<>();
+  private final CoverageMarks marks;
+  private final Map<Integer, RaftLogChecker> logs = new TreeMap<>();
   private final RollCallChecker rollCalls;
-  private final ChainChecker chains = new ChainChecker();
+  private final LogChecksumChecker checksums = new LogChecksumChecker();
   private final Map<Integer, ApplyChecker> applyCheckers = new TreeMap<>();
 
   /** The per-replica checkers, by group and then by node. */
@@ -92,9 +92,9 @@ public final class InvariantChecker implements RunObserver {
     this.rollCalls = new RollCallChecker(world);
   }
 
-  private GroupLogs logs(int group) {
+  private RaftLogChecker logs(int group) {
     return logs.computeIfAbsent(
-        group, _ -> new GroupLogs(group, marks, node -> world.host(node).clock().nanoTime()));
+        group, _ -> new RaftLogChecker(group, marks, node -> world.host(node).clock().nanoTime()));
   }
 
   private ReplicaChecks replica(int node, int group) {
@@ -105,17 +105,17 @@ public final class InvariantChecker implements RunObserver {
   }
 
   @Override
-  public void started(Host host) {
-    marks.hitIf(host.startCount() > 1, Mark.NODE_RESTARTED);
+  public void onStarted(Host host) {
+    marks.hitIf(host.startCount() > 1, CoverageMark.NODE_RESTARTED);
     for (int group : host.groups()) {
       ReplicaView view = host.view(group);
       if (view != null) {
-        opened(host, group, view);
+        onReplicaOpened(host, group, view);
       }
     }
   }
 
-  private void opened(Host host, int group, ReplicaView view) {
+  private void onReplicaOpened(Host host, int group, ReplicaView view) {
     ReplicaChecks replica = replica(host.id(), group);
     replica.open = true;
     if (!host.isDamaged()) {
@@ -125,14 +125,14 @@ public final class InvariantChecker implements RunObserver {
     StateMachine machine = host.stateMachine(group);
     marks.hitIf(
         machine != null && machine.applied().index() < view.status().lastIndex(),
-        Mark.STATE_BEHIND_LOG_AT_START);
-    marks.hitIf(view.status().lastIndex() < replica.sentUpTo, Mark.UNSYNCED_ENTRIES_LOST);
+        CoverageMark.STATE_BEHIND_LOG_AT_START);
+    marks.hitIf(view.status().lastIndex() < replica.sentUpTo, CoverageMark.UNSYNCED_ENTRIES_LOST);
     replica.sentUpTo = 0;
     logs(group).check(host.id(), view, index -> {});
   }
 
   @Override
-  public void deleting(Host host, int group) {
+  public void onReplicaDelete(Host host, int group) {
     replica(host.id(), group).deleted = true;
     CoreStatus status = host.status(group);
     Membership membership = logs(group).newestMembership();
@@ -147,18 +147,19 @@ public final class InvariantChecker implements RunObserver {
   }
 
   @Override
-  public void ended(Host host, String how) {
+  public void onEnded(Host host, String how) {
     for (int group : host.groups()) {
       logs(group).forget(host.id());
       replica(host.id(), group).open = false;
     }
     marks.hitIf(
-        how.startsWith("could not start") && host.isDamaged(), Mark.DAMAGE_REFUSED_AT_START);
-    marks.hitIf(how.startsWith("power"), Mark.POWER_LOST);
-    marks.hitIf(how.startsWith("power cut inside"), Mark.POWER_CUT_INSIDE_A_PASS);
-    marks.hitIf(world.hosts().stream().noneMatch(Host::isUp), Mark.ALL_NODES_DOWN);
+        how.startsWith("could not start") && host.isDamaged(),
+        CoverageMark.DAMAGE_REFUSED_AT_START);
+    marks.hitIf(how.startsWith("power"), CoverageMark.POWER_LOST);
+    marks.hitIf(how.startsWith("power cut inside"), CoverageMark.POWER_CUT_INSIDE_A_PASS);
+    marks.hitIf(world.hosts().stream().noneMatch(Host::isUp), CoverageMark.ALL_NODES_DOWN);
     if (how.startsWith("could not start")) {
-      marks.hit(Mark.START_FAILED);
+      marks.hit(CoverageMark.START_FAILED);
       if (!host.hasStorageFault() && !host.isDamaged()) {
         world.report(
             new Violation("a node can start from what it left", "n" + host.id() + " " + how));
@@ -166,7 +167,7 @@ public final class InvariantChecker implements RunObserver {
     }
     Host.Exit exit = host.exit();
     if (exit != null) {
-      marks.hitIf(exit.code() == 70, Mark.EXIT_70);
+      marks.hitIf(exit.code() == 70, CoverageMark.EXIT_70);
       if (exit.code() != 70 || !host.hasStorageFault()) {
         world.report(
             new Violation("nodes end for storage failures only", "n" + host.id() + " " + exit));
@@ -175,7 +176,7 @@ public final class InvariantChecker implements RunObserver {
   }
 
   @Override
-  public void passed(Host host, String thread) {
+  public void afterPass(Host host, String thread) {
     passes++;
     world.trace().event(host.id(), thread, 0, 0, 0);
     for (int group : host.groups()) {
@@ -183,24 +184,24 @@ public final class InvariantChecker implements RunObserver {
       ReplicaChecks replica = replica(host.id(), group);
       if (view != null) {
         if (!replica.open) {
-          opened(host, group, view);
+          onReplicaOpened(host, group, view);
         }
         check(host, group, view);
         if (thread.equals(Host.LOOP)) {
-          replica.contact.check(view.status());
+          replica.quorumContact.check(view.status());
           replica.rounds.checkLease(host.id(), view.status(), host.clock().nanoTime());
         }
       } else if (replica.open) {
-        replica.closed();
+        replica.onClosed();
         logs(group).forget(host.id());
       }
     }
     if (host.isDamaged() && hasRejoined(host)) {
       host.setDamaged(false);
-      marks.hit(Mark.DAMAGED_REPLICA_WHOLE_AGAIN);
+      marks.hit(CoverageMark.DAMAGED_REPLICA_WHOLE_AGAIN);
       world.trace().note(host.id(), "whole again");
     }
-    if (passes % BOUNDS_EVERY_PASSES == 0) {
+    if (passes % PASSES_PER_BOUNDS_CHECK == 0) {
       checkBounds(host);
     }
   }
@@ -229,29 +230,34 @@ public final class InvariantChecker implements RunObserver {
     }
     CoreStatus status = view.status();
     ReplicaChecks replica = replica(node, group);
-    replica.noteIdentity(status);
+    replica.recordIdentity(status);
     boolean wasLeader = logs(group).leads(node);
     boolean isLeader = status.role() == Role.LEADER;
-    logs(group).check(node, view, index -> replica.durability.truncatedAfter(index, view));
-    chains.check(node, group, status);
+    logs(group).check(node, view, index -> replica.durability.onTruncatedAfter(index, view));
+    checksums.check(node, group, status);
     StateMachine machine = isLeader && world.hasCaches() ? host.stateMachine(group) : null;
     if (machine != null) {
-      rollCalls.committed(group, machine.applied().index(), status.term());
+      rollCalls.recordCommit(group, machine.applied().index(), status.term());
     }
     if (isLeader && !wasLeader) {
-      replica.candidacy.elected(node, status);
+      replica.election.checkElected(node, status);
     }
     marks.hitIf(
-        wasLeader && !isLeader && host.diskFaults().isSlow(), Mark.SLOW_DISK_COST_THE_LEADERSHIP);
+        wasLeader && !isLeader && host.diskFaults().isSlow(),
+        CoverageMark.SLOW_DISK_COST_THE_LEADERSHIP);
     Membership membership = status.membership();
-    marks.hitIf(membership.isJoint(), Mark.JOINT_MEMBERSHIP);
-    marks.hitIf(!membership.learners().isEmpty(), Mark.LEARNER);
+    marks.hitIf(membership.isJoint(), CoverageMark.JOINT_MEMBERSHIP);
+    marks.hitIf(!membership.learners().isEmpty(), CoverageMark.LEARNER);
     marks.hitIf(
-        isLeader && !membership.voters().contains(node), Mark.LEADER_OUTSIDE_ITS_MEMBERSHIP);
+        isLeader && !membership.voters().contains(node),
+        CoverageMark.LEADER_OUTSIDE_ITS_MEMBERSHIP);
     marks.hitIf(
-        status.membershipStatus() == MembershipStatus.REMOVED, Mark.REMOVED_REPLICA_STILL_RUNNING);
+        status.membershipStatus() == MembershipStatus.REMOVED,
+        CoverageMark.REMOVED_REPLICA_STILL_RUNNING);
     for (CoreStatus.PeerStatus peer : status.peers()) {
-      marks.hitIf(status.lastIndex() - peer.matchIndex() > FAR_BEHIND, Mark.FOLLOWER_FAR_BEHIND);
+      marks.hitIf(
+          status.lastIndex() - peer.matchIndex() > FAR_BEHIND_ENTRIES,
+          CoverageMark.FOLLOWER_FAR_BEHIND);
     }
     world.trace().event(node, "state", status.term(), status.commitIndex(), group);
   }
@@ -262,7 +268,7 @@ public final class InvariantChecker implements RunObserver {
     if (unlimited && used > MAX_DISK_BYTES) {
       throw new Violation("disk use is bounded", "n" + host.id() + " uses " + used + " bytes");
     }
-    marks.hitIf(segments(host) > 3, Mark.LOG_OF_SEVERAL_SEGMENTS);
+    marks.hitIf(segments(host) > 3, CoverageMark.LOG_OF_SEVERAL_SEGMENTS);
     for (int group : host.groups()) {
       CoreStatus status = host.status(group);
       if (status != null && status.lastIndex() - status.base().index() > MAX_LOG_ENTRIES) {
@@ -280,23 +286,23 @@ public final class InvariantChecker implements RunObserver {
   }
 
   @Override
-  public void sending(Host host, MessageBatch batch) {
+  public void onSend(Host host, MessageBatch batch) {
     for (RaftMessage message : batch.getMessagesList()) {
       ReplicaView view = host.view(message.getGroup());
       if (view != null) {
-        sending(host, message, view);
+        onSend(host, message, view);
       }
     }
   }
 
-  private void sending(Host host, RaftMessage message, ReplicaView view) {
+  private void onSend(Host host, RaftMessage message, ReplicaView view) {
     int node = host.id();
     int group = message.getGroup();
     String type = message.getBodyCase().name();
     world.trace().event(node, type, message.getTo(), message.getTerm(), group);
     ReplicaChecks replica = replica(node, group);
     replica.durability.checkSent(message, view);
-    rollCalls.sending(host, message);
+    rollCalls.onSend(host, message);
     switch (message.getBodyCase()) {
       case APPEND_ENTRIES -> {
         logs(group).leads(node, message.getTerm());
@@ -306,40 +312,41 @@ public final class InvariantChecker implements RunObserver {
       }
       case HEARTBEAT -> {
         logs(group).leads(node, message.getTerm());
-        replica.rounds.sent(
+        replica.rounds.onSent(
             message.getTerm(), message.getHeartbeat().getRound(), host.clock().nanoTime());
       }
       case TIMEOUT_NOW -> {
         logs(group).leads(node, message.getTerm());
-        marks.hit(Mark.TRANSFER_ASKED_FOR);
+        marks.hit(CoverageMark.TRANSFER_ASKED_FOR);
       }
       case PRE_VOTE_REPLY ->
-          marks.hitIf(!message.getPreVoteReply().getGranted(), Mark.PRE_VOTE_REFUSED);
+          marks.hitIf(!message.getPreVoteReply().getGranted(), CoverageMark.PRE_VOTE_REFUSED);
       case VOTE_REPLY -> {
-        marks.hitIf(!message.getVoteReply().getGranted(), Mark.VOTE_REFUSED);
+        marks.hitIf(!message.getVoteReply().getGranted(), CoverageMark.VOTE_REFUSED);
         if (message.getVoteReply().getGranted()) {
-          checkImage(host, group, 0, 0);
+          checkDurable(host, group, 0, 0);
         }
       }
       case VOTE_REQUEST -> {
-        marks.hitIf(message.getVoteRequest().getLeadershipTransfer(), Mark.CAMPAIGN_BY_TRANSFER);
-        checkImage(host, group, 0, 0);
+        marks.hitIf(
+            message.getVoteRequest().getLeadershipTransfer(), CoverageMark.CAMPAIGN_BY_TRANSFER);
+        checkDurable(host, group, 0, 0);
       }
       case APPEND_ENTRIES_REPLY -> {
-        marks.hitIf(!message.getAppendEntriesReply().getSuccess(), Mark.APPEND_REFUSED);
+        marks.hitIf(!message.getAppendEntriesReply().getSuccess(), CoverageMark.APPEND_REFUSED);
         boolean success =
             message.getAppendEntriesReply().getSuccess()
-                && DurabilityChecker.isForItsLeader(message, view);
+                && DurabilityChecker.isForCurrentLeader(message, view);
         long match = message.getAppendEntriesReply().getMatchIndex();
         long base = view.status().base().index();
         if (success && match > base) {
           long term = view.log().entries(match, match).getFirst().term();
           if (isSampled(node * 31L + 5)) {
-            checkImage(host, group, match, term);
+            checkDurable(host, group, match, term);
           }
         } else if (success && match == base && base > 0) {
           // This reply may acknowledge a snapshot that was just installed.
-          checkImage(host, group, base, view.status().base().term());
+          checkDurable(host, group, base, view.status().base().term());
           checkSnapshotOf(host, group, view.status().base());
         }
       }
@@ -348,40 +355,42 @@ public final class InvariantChecker implements RunObserver {
   }
 
   @Override
-  public void arriving(Host host, MessageBatch batch) {
-    marks.hitIf(batch.getKeepAlive(), Mark.GROUP_QUIESCENT);
+  public void onReceive(Host host, MessageBatch batch) {
+    marks.hitIf(batch.getKeepAlive(), CoverageMark.GROUP_QUIESCENT);
     for (RaftMessage message : batch.getMessagesList()) {
       ReplicaChecks replica = replica(host.id(), message.getGroup());
       if (message.hasHeartbeatReply()) {
         long round = message.getHeartbeatReply().getRound();
-        replica.rounds.answered(message.getFrom(), message.getTerm(), round);
+        replica.rounds.onReply(message.getFrom(), message.getTerm(), round);
       }
       if (message.hasVoteReply() && message.getVoteReply().getGranted()) {
-        replica.candidacy.granted(message.getFrom(), message.getIncarnation(), message.getTerm());
+        replica.election.onVoteGranted(
+            message.getFrom(), message.getIncarnation(), message.getTerm());
       }
       ReplicaView view = host.view(message.getGroup());
       if (view != null && message.hasVoteRequest()) {
-        replica.durability.asked(message.getFrom(), message.getTerm(), message.getVoteRequest());
+        replica.durability.onVoteRequest(
+            message.getFrom(), message.getTerm(), message.getVoteRequest());
         long term = message.getVoteRequest().getLastLogTerm();
         long index = message.getVoteRequest().getLastLogIndex();
         marks.hitIf(
             term < view.status().lastTerm()
                 || (term == view.status().lastTerm() && index < view.status().lastIndex()),
-            Mark.CANDIDATE_WITH_SHORTER_LOG);
+            CoverageMark.CANDIDATE_WITH_SHORTER_LOG);
       }
     }
   }
 
   @Override
-  public void sendingBulk(Host host, int toNode, BulkMessage message) {
+  public void onSendBulk(Host host, int toNode, BulkMessage message) {
     world.trace().event(host.id(), message.getBodyCase().name(), toNode, message.getGroup(), 0);
     switch (message.getBodyCase()) {
       case OFFER -> {
-        marks.hit(Mark.SNAPSHOT_OFFERED);
+        marks.hit(CoverageMark.SNAPSHOT_OFFERED);
         offered.add(message.getOffer().getTransfer());
         SnapshotManifest manifest = message.getOffer().getManifest();
         logs(message.getGroup())
-            .offered(
+            .checkSnapshotOffer(
                 host.id(),
                 manifest.getIndex(),
                 MembershipCodec.decode(manifest.getMembership().toByteArray()));
@@ -390,12 +399,12 @@ public final class InvariantChecker implements RunObserver {
         boolean first = offered.remove(message.getChunk().getTransfer());
         marks.hitIf(
             first && (message.getChunk().getFile() > 0 || message.getChunk().getOffset() > 0),
-            Mark.SNAPSHOT_RESUMED);
+            CoverageMark.SNAPSHOT_RESUMED);
       }
       case PROGRESS -> {
         SnapshotProgress progress = message.getProgress();
         if (progress.getStatus() == SnapshotStatus.SNAPSHOT_STATUS_COMPLETE && !host.isDamaged()) {
-          checkStored(host, message.getGroup(), progress.getIndex(), "");
+          checkSnapshotStored(host, message.getGroup(), progress.getIndex(), "");
         }
       }
       case BODY_NOT_SET -> {}
@@ -403,18 +412,18 @@ public final class InvariantChecker implements RunObserver {
   }
 
   @Override
-  public ReadArrival readArrives(Host host, int group) {
+  public ReadArrival onReadArrival(Host host, int group) {
     ReplicaView view = host.view(group);
     long term = view == null ? 0 : view.status().term();
     return new ReadArrival(
         logs(group).committedIndex(),
         term,
-        replica(host.id(), group).rounds.lastOf(term),
+        replica(host.id(), group).rounds.lastRoundOf(term),
         view == null ? 0 : view.status().membershipIndex());
   }
 
   @Override
-  public void answersRead(Host host, int group, ReadArrival arrival) {
+  public void onReadReply(Host host, int group, ReadArrival arrival) {
     StateMachine machine = host.stateMachine(group);
     if (machine != null && machine.applied().index() < arrival.committedIndex()) {
       throw new Violation(
@@ -429,22 +438,23 @@ public final class InvariantChecker implements RunObserver {
   }
 
   @Override
-  public Consumer<Reply> rollCallArrives(Host host, int group) {
-    return rollCalls.arrives(host, group);
+  public Consumer<Reply> onRollCall(Host host, int group) {
+    return rollCalls.onArrival(host, group);
   }
 
   private boolean isSampled(long purpose) {
-    return DeterministicRandom.below(world.random().roll(purpose, samples++), IMAGE_EVERY) == 0;
+    return DeterministicRandom.below(world.random().longAt(purpose, samples++), IMAGE_SAMPLE_RATE)
+        == 0;
   }
 
   /** Checks that the term, vote and acknowledged entry are durable when a message is sent. */
-  private void checkImage(Host host, int group, long index, long term) {
+  private void checkDurable(Host host, int group, long index, long term) {
     if (host.isDamaged()) {
       return;
     }
     try (DurableImage image = new DurableImage(host, plan.wal())) {
       replica(host.id(), group).durability.check(image.hardState(group));
-      if (index > 0 && !image.holds(group, index, term)) {
+      if (index > 0 && !image.contains(group, index, term)) {
         throw new Violation(
             "nothing is told before it is durable",
             "n%d acknowledges entry %d of g%d, which is not on its disk"
@@ -462,19 +472,19 @@ public final class InvariantChecker implements RunObserver {
     if (machine == null || machine.applied().index() >= base.index() || host.isDamaged()) {
       return;
     }
-    checkStored(host, group, base.index(), "/" + base.index() + "-" + base.term());
+    checkSnapshotStored(host, group, base.index(), "/" + base.index() + "-" + base.term());
   }
 
   /** Checks that the newest durable snapshot is intact and covers the acknowledged index. */
-  private void checkStored(Host host, int group, long index, String name) {
+  private void checkSnapshotStored(Host host, int group, long index, String name) {
     try {
-      String folder = "groups/g" + group + "/snapshots";
+      String directory = "groups/g" + group + "/snapshots";
       SimulatedDisk image = host.disk().durableImage();
-      SnapshotStore durable = new SnapshotStore(image, folder, group);
+      SnapshotStore durable = new SnapshotStore(image, directory, group);
       SnapshotStore.StoredSnapshot latest = durable.latest().orElse(null);
       if (latest == null
           || latest.base().index() < index
-          || !image.exists(folder + name)
+          || !image.exists(directory + name)
           || !durable.verify(latest)) {
         throw new Violation(
             "a snapshot is durable before it is acknowledged",
@@ -486,7 +496,7 @@ public final class InvariantChecker implements RunObserver {
   }
 
   @Override
-  public void acknowledged(int group, long index) {
+  public void onAcknowledged(int group, long index) {
     if (index < 1 || !isSampled(group * 37L + 6)) {
       return;
     }
@@ -494,7 +504,7 @@ public final class InvariantChecker implements RunObserver {
       throw new Violation(
           "what is acknowledged is committed", "g%d: entry %d".formatted(group, index));
     }
-    GroupLogs.Committers committers = logs(group).committersOf(index);
+    RaftLogChecker.Committers committers = logs(group).committersOf(index);
     if (committers == null) {
       return;
     }
@@ -513,7 +523,7 @@ public final class InvariantChecker implements RunObserver {
         continue;
       }
       try (DurableImage image = new DurableImage(host, plan.wal())) {
-        holders += image.holds(group, index, logs(group).committedTerm(index)) ? 1 : 0;
+        holders += image.contains(group, index, logs(group).committedTerm(index)) ? 1 : 0;
       }
     }
     if (holders <= voters.size() / 2) {
@@ -524,33 +534,33 @@ public final class InvariantChecker implements RunObserver {
   }
 
   @Override
-  public void declined(ErrorCode error) {
+  public void onRequestFailed(ErrorCode error) {
     switch (error) {
-      case ERROR_CODE_NOT_LEADER -> marks.hit(Mark.REDIRECTED);
-      case ERROR_CODE_OVERLOADED -> marks.hit(Mark.OVERLOADED);
-      case ERROR_CODE_TIMEOUT -> marks.hit(Mark.TIMED_OUT);
-      case ERROR_CODE_DISK_FULL -> marks.hit(Mark.DISK_FULL_REFUSAL);
-      case ERROR_CODE_LEADERSHIP_LOST -> marks.hit(Mark.LEADERSHIP_LOST_WITH_COMMANDS_OPEN);
+      case ERROR_CODE_NOT_LEADER -> marks.hit(CoverageMark.REDIRECTED);
+      case ERROR_CODE_OVERLOADED -> marks.hit(CoverageMark.OVERLOADED);
+      case ERROR_CODE_TIMEOUT -> marks.hit(CoverageMark.TIMED_OUT);
+      case ERROR_CODE_DISK_FULL -> marks.hit(CoverageMark.DISK_FULL_REFUSAL);
+      case ERROR_CODE_LEADERSHIP_LOST -> marks.hit(CoverageMark.LEADERSHIP_LOST_WITH_COMMANDS_OPEN);
       default -> {}
     }
   }
 
   @Override
-  public StateMachine watched(Host host, int group, StateMachine machine) {
+  public StateMachine withChecks(Host host, int group, StateMachine machine) {
     ApplyChecker checker =
         applyCheckers.computeIfAbsent(
             group, _ -> new ApplyChecker(group, marks, commands.apply(group)));
-    return new CheckedStateMachine(host.id(), machine, checker, () -> latestMillis(group), world);
+    return new CheckedStateMachine(host.id(), machine, checker, () -> maxClockMillis(group), world);
   }
 
   /**
    * Returns an upper bound for the group's clock: the second-highest wall clock plus a tolerance.
    * Advancing the group's clock takes a quorum, which has at least two nodes.
    */
-  private long latestMillis(int group) {
+  private long maxClockMillis(int group) {
     long[] latest =
         world.hostsOf(group).stream()
-            .mapToLong(node -> world.host(node).clock().latestWallMillis())
+            .mapToLong(node -> world.host(node).clock().maxWallMillis())
             .sorted()
             .toArray();
     return latest[Math.max(0, latest.length - 2)] + CLOCK_TOLERANCE_MILLIS;

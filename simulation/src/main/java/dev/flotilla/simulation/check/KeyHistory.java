@@ -46,7 +46,7 @@ public final class KeyHistory {
    * Identifies a command by slot, client id and sequence number. The group is not included, because
    * deduplication state migrates with its slot.
    */
-  record Caller(int slot, long high, long low, long seq) {}
+  record CommandId(int slot, long clientIdHigh, long clientIdLow, long seq) {}
 
   record Effect(int group, long index, Command command, CommandResult result) {}
 
@@ -54,12 +54,12 @@ public final class KeyHistory {
    * The prefix of the keys whose changes are recorded. These keys do not expire, and no two puts
    * write the same value to one key.
    */
-  public static final ByteString CHECKED = ByteString.copyFromUtf8("key-");
+  public static final ByteString CHECKED_PREFIX = ByteString.copyFromUtf8("key-");
 
   /** The prefix of counters that are each incremented by only one request. */
-  public static final ByteString COUNTED_ONCE = ByteString.copyFromUtf8("once-");
+  public static final ByteString INCREMENT_ONCE_PREFIX = ByteString.copyFromUtf8("once-");
 
-  final Map<Caller, Effect> effects = new HashMap<>();
+  final Map<CommandId, Effect> effects = new HashMap<>();
   private final SortedMap<ByteString, List<Change>> byKey = new TreeMap<>(RangeOrder.BYTES);
 
   /**
@@ -69,38 +69,40 @@ public final class KeyHistory {
   private final Map<ByteString, Change> unresolved = new HashMap<>();
 
   private final Set<String> puts = new HashSet<>();
-  private final Set<ByteString> counted = new HashSet<>();
-  private long count;
+  private final Set<ByteString> incremented = new HashSet<>();
+  private long changeCount;
 
   /** Returns the number of the newest change. */
-  public long count() {
-    return count;
+  public long changeCount() {
+    return changeCount;
   }
 
-  /** Returns the changes of each key with the prefix {@link #CHECKED}, oldest first. */
+  /** Returns the changes of each key with the prefix {@link #CHECKED_PREFIX}, oldest first. */
   public SortedMap<ByteString, List<Change>> byKey() {
     return Collections.unmodifiableSortedMap(byKey);
   }
 
-  /** Returns whether a counter with the prefix {@link #COUNTED_ONCE} has been incremented. */
-  public boolean isCounted(ByteString key) {
-    return counted.contains(key);
+  /**
+   * Returns whether a counter with the prefix {@link #INCREMENT_ONCE_PREFIX} has been incremented.
+   */
+  public boolean wasIncremented(ByteString key) {
+    return incremented.contains(key);
   }
 
   void add(int group, Event event, boolean isPut) {
     ByteString key = event.getKv().getKey();
-    if (key.startsWith(COUNTED_ONCE)) {
-      counted.add(key);
+    if (key.startsWith(INCREMENT_ONCE_PREFIX)) {
+      incremented.add(key);
     }
-    if (!key.startsWith(CHECKED)) {
+    if (!key.startsWith(CHECKED_PREFIX)) {
       return;
     }
     String write = key.toStringUtf8() + "=" + event.getKv().getValue().toStringUtf8();
     if (isPut && !puts.add(write)) {
       throw new Violation("a request takes effect once", "g" + group + " has repeated " + write);
     }
-    Change decided = unresolved.remove(key);
-    long number = decided == null ? ++count : decided.number();
+    Change committed = unresolved.remove(key);
+    long number = committed == null ? ++changeCount : committed.number();
     byKey.computeIfAbsent(key, _ -> new ArrayList<>()).add(new Change(number, group, event));
   }
 
@@ -108,37 +110,37 @@ public final class KeyHistory {
    * Records a write whose transaction has committed. Reads and listings must reflect the write
    * immediately, whereas watchers see it only once it is {@linkplain #add applied}.
    */
-  void decided(Event event) {
+  void addCommitted(Event event) {
     ByteString key = event.getKv().getKey();
-    if (key.startsWith(CHECKED)) {
+    if (key.startsWith(CHECKED_PREFIX)) {
       byKey.computeIfAbsent(key, _ -> new ArrayList<>());
-      unresolved.put(key, new Change(++count, 0, event));
+      unresolved.put(key, new Change(++changeCount, 0, event));
     }
   }
 
   /**
-   * Checks a listing of all keys with the prefix {@link #CHECKED}. Each key's value or absence must
-   * match the key's state at some moment since the listing began.
+   * Checks a listing of all keys with the prefix {@link #CHECKED_PREFIX}. Each key's value or
+   * absence must match the key's state at some moment since the listing began.
    *
-   * @param since the {@link #count} when the listing began
+   * @param since the {@link #changeCount} when the listing began
    */
   public void checkList(Map<ByteString, ByteString> listed, long since) {
     if (!byKey.keySet().containsAll(listed.keySet())) {
       throw new Violation("a list has the keys that exist", "it has a key that nobody wrote");
     }
     for (ByteString key : byKey.keySet()) {
-      if (!hasHad(key, listed.get(key), since)) {
-        throw wrongList(key, listed.get(key));
+      if (!hadValueSince(key, listed.get(key), since)) {
+        throw listViolation(key, listed.get(key));
       }
     }
   }
 
   /**
    * Checks that the key had the value at some moment since the read began. Keys without the prefix
-   * {@link #CHECKED} are ignored.
+   * {@link #CHECKED_PREFIX} are ignored.
    */
   public void checkRead(ByteString key, @Nullable ByteString value, long since) {
-    if (key.startsWith(CHECKED) && !hasHad(key, value, since)) {
+    if (key.startsWith(CHECKED_PREFIX) && !hadValueSince(key, value, since)) {
       throw new Violation(
           "a read has all that was committed before it",
           key.toStringUtf8() + " is " + (value == null ? "absent" : value.toStringUtf8()));
@@ -148,10 +150,10 @@ public final class KeyHistory {
   /**
    * Checks a read with bounded staleness.
    *
-   * @param since the {@link #count} at the oldest instant that the read may reflect
+   * @param since the {@link #changeCount} at the oldest instant that the read may reflect
    */
   public void checkStaleRead(ByteString key, @Nullable ByteString value, long since) {
-    if (!hasHad(key, value, since)) {
+    if (!hadValueSince(key, value, since)) {
       throw new Violation("no read is older than the bound", key.toStringUtf8() + " is " + value);
     }
   }
@@ -164,10 +166,10 @@ public final class KeyHistory {
     for (int i = 0; i < keys.size(); i++) {
       checkRead(keys.get(i), values.get(i), since);
     }
-    for (long number = since; number <= count; number++) {
-      long then = number;
+    for (long number = since; number <= changeCount; number++) {
+      long changeNumber = number;
       if (IntStream.range(0, keys.size())
-          .allMatch(i -> Objects.equals(valueAt(keys.get(i), then), values.get(i)))) {
+          .allMatch(i -> Objects.equals(valueAt(keys.get(i), changeNumber), values.get(i)))) {
         return;
       }
     }
@@ -177,9 +179,9 @@ public final class KeyHistory {
   }
 
   private @Nullable ByteString valueAt(ByteString key, long number) {
-    Change decided = unresolved.get(key);
-    if (decided != null && decided.number() <= number) {
-      return decided.value();
+    Change committed = unresolved.get(key);
+    if (committed != null && committed.number() <= number) {
+      return committed.value();
     }
     for (Change change : byKey.getOrDefault(key, List.of()).reversed()) {
       if (change.number() <= number) {
@@ -189,10 +191,10 @@ public final class KeyHistory {
     return null;
   }
 
-  private boolean hasHad(ByteString key, @Nullable ByteString value, long since) {
-    Change decided = unresolved.get(key);
-    if (decided != null && decided.number() <= since) {
-      return Objects.equals(decided.value(), value);
+  private boolean hadValueSince(ByteString key, @Nullable ByteString value, long since) {
+    Change committed = unresolved.get(key);
+    if (committed != null && committed.number() <= since) {
+      return Objects.equals(committed.value(), value);
     }
     for (Change change : byKey.getOrDefault(key, List.of()).reversed()) {
       if (Objects.equals(change.value(), value)) {
@@ -205,7 +207,7 @@ public final class KeyHistory {
     return value == null;
   }
 
-  private static Violation wrongList(ByteString key, @Nullable ByteString value) {
+  private static Violation listViolation(ByteString key, @Nullable ByteString value) {
     return new Violation(
         "a list has the keys that exist",
         key.toStringUtf8()

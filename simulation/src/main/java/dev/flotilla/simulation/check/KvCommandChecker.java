@@ -20,10 +20,10 @@ import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.raft.fsm.CommittedEntry;
-import dev.flotilla.simulation.check.KeyHistory.Caller;
+import dev.flotilla.simulation.check.KeyHistory.CommandId;
 import dev.flotilla.simulation.check.KeyHistory.Effect;
-import dev.flotilla.simulation.world.Mark;
-import dev.flotilla.simulation.world.Marks;
+import dev.flotilla.simulation.world.CoverageMark;
+import dev.flotilla.simulation.world.CoverageMarks;
 import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
@@ -36,7 +36,7 @@ import java.util.List;
  */
 public final class KvCommandChecker implements CommandChecker {
   private final int group;
-  private final Marks marks;
+  private final CoverageMarks marks;
   private final SlotOwnership owners;
   private final KeyHistory history;
   private final TxnChecker transactions;
@@ -47,7 +47,11 @@ public final class KvCommandChecker implements CommandChecker {
   private final List<Event> changes = new ArrayList<>();
 
   public KvCommandChecker(
-      int group, Marks marks, SlotOwnership owners, KeyHistory history, TxnChecker transactions) {
+      int group,
+      CoverageMarks marks,
+      SlotOwnership owners,
+      KeyHistory history,
+      TxnChecker transactions) {
     this.transactions = transactions;
     this.history = history;
     this.group = group;
@@ -56,18 +60,18 @@ public final class KvCommandChecker implements CommandChecker {
   }
 
   @Override
-  public void applied(CommittedEntry entry, List<byte[]> results) {
+  public void onApplied(CommittedEntry entry, List<byte[]> results) {
     clockMillis = Math.max(clockMillis, entry.stampMillis());
     lastIndex = entry.index();
     for (int i = 0; i < results.size(); i++) {
       byte[] bytes = entry.commands().get(i);
       Command command = parse(Command.parser(), bytes);
-      QuotaCommand ofQuota = entry.fromClients() ? null : QuotaSteps.parse(bytes);
-      if (ofQuota != null) {
+      QuotaCommand quotaCommand = entry.fromClients() ? null : QuotaSteps.parse(bytes);
+      if (quotaCommand != null) {
         checkEviction(
-            entry.index(), ofQuota.getEvict(), parse(QuotaResult.parser(), results.get(i)));
+            entry.index(), quotaCommand.getEvict(), parse(QuotaResult.parser(), results.get(i)));
       } else if (!entry.fromClients() && command.getOpCase() == Command.OpCase.OP_NOT_SET) {
-        owners.stepped(
+        owners.checkMoveStep(
             group,
             entry.index(),
             parse(MoveCommand.parser(), bytes),
@@ -84,18 +88,17 @@ public final class KvCommandChecker implements CommandChecker {
   private void checkEviction(long index, Evict evict, QuotaResult result) {
     for (int i = 0; i < result.getDeletesCount(); i++) {
       ByteString key = evict.getVictims(i).getKey();
-      marks.hit(result.getDeletes(i) == 0 ? Mark.VICTIM_SPARED : Mark.KEY_EVICTED);
+      marks.hit(result.getDeletes(i) == 0 ? CoverageMark.VICTIM_SPARED : CoverageMark.KEY_EVICTED);
       if (result.getDeletes(i) == 0) {
         continue;
       }
-      if (!key.toStringUtf8().startsWith(QuotaChecks.CACHE)
-          && !key.toStringUtf8().startsWith(QuotaChecks.VOLATILE)) {
+      if (!key.toStringUtf8().startsWith(QuotaChecks.CACHE_PREFIX)
+          && !key.toStringUtf8().startsWith(QuotaChecks.VOLATILE_PREFIX)) {
         throw new Violation(
-            QuotaChecks.ONLY_THE_CACHE,
-            "g%d at %d: %s".formatted(group, index, key.toStringUtf8()));
+            QuotaChecks.EVICTION_RULE, "g%d at %d: %s".formatted(group, index, key.toStringUtf8()));
       }
-      owners.answered(group, index, Slots.of(key), Status.STATUS_OK);
-      tookEffect(
+      owners.checkResponse(group, index, Slots.of(key), Status.STATUS_OK);
+      recordWrite(
           index,
           key,
           Command.newBuilder().setDelete(Delete.newBuilder().setKey(key)).build(),
@@ -107,40 +110,40 @@ public final class KvCommandChecker implements CommandChecker {
     switch (command.getOpCase()) {
       case ASSIGN_SLOTS -> {
         if (result.getStatus() == Status.STATUS_OK) {
-          owners.assigned(group, index, command.getAssignSlots());
+          owners.recordAssignment(group, index, command.getAssignSlots());
         }
       }
       case BATCH -> checkBatch(index, command, result);
       case PREPARE, COMMIT, RESOLVE, FORGET, ABORT, LARGE_STEP ->
-          transactions.stepped(new AppliedStep(group, index, clockMillis, command, result));
-      case TICK -> marks.hit(Mark.KEY_EXPIRED);
+          transactions.checkStep(new AppliedStep(group, index, clockMillis, command, result));
+      case TICK -> marks.hit(CoverageMark.KEY_EXPIRED);
       case OP_NOT_SET -> {}
       default -> checkAppliedOnce(index, keyOf(command), command, result);
     }
   }
 
   private void checkBatch(long index, Command command, CommandResult result) {
-    if (!isFirstEffect(index, command.getBatch().getSessionSlot(), command, result)) {
-      marks.hitIf(result.getStatus() == Status.STATUS_OK, Mark.BATCH_ANSWERED_FROM_SESSION);
+    if (!isFirstExecution(index, command.getBatch().getSessionSlot(), command, result)) {
+      marks.hitIf(result.getStatus() == Status.STATUS_OK, CoverageMark.BATCH_ANSWERED_FROM_SESSION);
       return;
     }
-    marks.hit(Mark.BATCH_APPLIED);
+    marks.hit(CoverageMark.BATCH_APPLIED);
     for (int i = 0; i < command.getBatch().getCommandsCount(); i++) {
       Command write = command.getBatch().getCommands(i);
-      CommandResult own = result.getResults(i);
+      CommandResult writeResult = result.getResults(i);
       ByteString key = keyOf(write);
-      if (own.getStatus() == Status.STATUS_SKIPPED) {
-        marks.hit(Mark.WRITE_OF_BATCH_SKIPPED);
+      if (writeResult.getStatus() == Status.STATUS_SKIPPED) {
+        marks.hit(CoverageMark.WRITE_OF_BATCH_SKIPPED);
       } else {
-        owners.answered(group, index, Slots.of(key.toByteArray()), own.getStatus());
-        tookEffect(index, key, write, own);
+        owners.checkResponse(group, index, Slots.of(key.toByteArray()), writeResult.getStatus());
+        recordWrite(index, key, write, writeResult);
       }
     }
   }
 
   private static ByteString keyOf(Command write) {
     CommandOperation operation = CommandOperation.of(write);
-    if (!operation.isOnKey()) {
+    if (!operation.isSingleKey()) {
       throw new IllegalArgumentException("not a write: " + oneLine(write));
     }
     return operation.key(write);
@@ -148,28 +151,28 @@ public final class KvCommandChecker implements CommandChecker {
 
   private void checkAppliedOnce(long index, ByteString key, Command command, CommandResult result) {
     if (result.hasLocked()) {
-      transactions.metLock(key, Mark.WRITE_MET_LOCK);
-    } else if (isFirstEffect(index, Slots.of(key.toByteArray()), command, result)) {
-      tookEffect(index, key, command, result);
+      transactions.checkLockConflict(key, CoverageMark.WRITE_MET_LOCK);
+    } else if (isFirstExecution(index, Slots.of(key.toByteArray()), command, result)) {
+      recordWrite(index, key, command, result);
     }
   }
 
-  private void tookEffect(long index, ByteString key, Command write, CommandResult result) {
+  private void recordWrite(long index, ByteString key, Command write, CommandResult result) {
     int slot = Slots.of(key.toByteArray());
-    owners.used(slot, clockMillis);
-    transactions.written(group, index, key);
+    owners.recordAccess(slot, clockMillis);
+    transactions.checkWrite(group, index, key);
     if (result.getStatus() != Status.STATUS_OK) {
       return;
     }
-    if (key.startsWith(KeyHistory.COUNTED_ONCE) && result.getNumber() != 1) {
+    if (key.startsWith(KeyHistory.INCREMENT_ONCE_PREFIX) && result.getNumber() != 1) {
       throw new Violation(
           "each write of a batch takes effect once",
           "g%d: %s is %d at %d".formatted(group, key.toStringUtf8(), result.getNumber(), index));
     }
     if (write.hasPut() || write.hasAdd()) {
-      owners.written(group, slot, result.getRevision());
+      owners.recordRevision(group, slot, result.getRevision());
     }
-    changed(index, key, write, result);
+    recordChange(index, key, write, result);
   }
 
   /**
@@ -177,28 +180,28 @@ public final class KvCommandChecker implements CommandChecker {
    *
    * @return whether this is the command's first execution
    */
-  private boolean isFirstEffect(long index, int slot, Command command, CommandResult result) {
-    owners.answered(group, index, slot, result.getStatus());
-    boolean decided =
+  private boolean isFirstExecution(long index, int slot, Command command, CommandResult result) {
+    owners.checkResponse(group, index, slot, result.getStatus());
+    boolean executed =
         result.getStatus() == Status.STATUS_OK
             || result.getStatus() == Status.STATUS_CONDITION_FAILED
             || result.getStatus() == Status.STATUS_OUT_OF_BOUNDS;
-    marks.hitIf(result.getStatus() == Status.STATUS_SESSION_EXPIRED, Mark.SESSION_EXPIRED);
-    Caller caller =
-        new Caller(slot, command.getClientIdHigh(), command.getClientIdLow(), command.getSeq());
+    marks.hitIf(result.getStatus() == Status.STATUS_SESSION_EXPIRED, CoverageMark.SESSION_EXPIRED);
+    CommandId commandId =
+        new CommandId(slot, command.getClientIdHigh(), command.getClientIdLow(), command.getSeq());
     Command content = command.toBuilder().clearAckedBelow().build();
-    Effect first = history.effects.get(caller);
+    Effect first = history.effects.get(commandId);
     marks.hitIf(
         first != null
             && result.getStatus() == Status.STATUS_INVALID
             && !first.command().equals(content),
-        Mark.REUSED_NUMBER_REFUSED);
-    if (!decided || command.getSeq() == 0) {
+        CoverageMark.REUSED_NUMBER_REFUSED);
+    if (!executed || command.getSeq() == 0) {
       return false;
     }
     if (first == null) {
-      history.effects.put(caller, new Effect(group, index, content, result));
-      owners.used(slot, clockMillis);
+      history.effects.put(commandId, new Effect(group, index, content, result));
+      owners.recordAccess(slot, clockMillis);
       return true;
     }
     if (!first.command().equals(content)) {
@@ -206,24 +209,34 @@ public final class KvCommandChecker implements CommandChecker {
           "a number belongs to one command",
           "g%d: %s was {%s} at %d and {%s} at %d"
               .formatted(
-                  group, caller, oneLine(first.command()), first.index(), oneLine(content), index));
+                  group,
+                  commandId,
+                  oneLine(first.command()),
+                  first.index(),
+                  oneLine(content),
+                  index));
     }
-    marks.hit(Mark.ANSWERED_FROM_SESSION);
-    marks.hitIf(first.group() != group, Mark.RETRY_ANSWERED_BY_NEW_OWNER);
+    marks.hit(CoverageMark.ANSWERED_FROM_SESSION);
+    marks.hitIf(first.group() != group, CoverageMark.RETRY_ANSWERED_BY_NEW_OWNER);
     if (!first.result().equals(result)) {
       throw new Violation(
           "each (client, seq) takes effect once",
           "g%d: %s gave {%s} at %d and {%s} at %d"
               .formatted(
-                  group, caller, oneLine(first.result()), first.index(), oneLine(result), index));
+                  group,
+                  commandId,
+                  oneLine(first.result()),
+                  first.index(),
+                  oneLine(result),
+                  index));
     }
     return false;
   }
 
-  private void changed(long index, ByteString key, Command command, CommandResult result) {
-    Event change = PartWrites.change(key, command, result);
+  private void recordChange(long index, ByteString key, Command command, CommandResult result) {
+    Event change = KeyEffects.change(key, command, result);
     if (change != null) {
-      Event event = PartWrites.at(index, change);
+      Event event = KeyEffects.withRevision(index, change);
       changes.add(event);
       history.add(group, event, command.hasPut());
     }
@@ -247,35 +260,36 @@ public final class KvCommandChecker implements CommandChecker {
   }
 
   /** Returns the log index of the newest change, or 0 if there is none. */
-  public long lastChange() {
+  public long lastChangeIndex() {
     return changes.isEmpty() ? 0 : changes.getLast().getKv().getModRevision();
   }
 
   @Override
-  public void queried(int node, long index, byte[] queryBytes, byte[] result) {
+  public void onQueried(int node, long index, byte[] queryBytes, byte[] result) {
     Query query = parse(Query.parser(), queryBytes);
     if (query.getSnapshot().hasOwner() && index == lastIndex) {
-      transactions.readByOwner(query, parse(QueryResult.parser(), result));
+      transactions.checkLargeTxnRead(query, parse(QueryResult.parser(), result));
     }
     if (!query.hasGet() && !query.hasList()) {
       return;
     }
-    QueryResult answer = parse(QueryResult.parser(), result);
-    long epoch = owners.at(group, index).epoch();
-    if (answer.getEpoch() != epoch) {
+    QueryResult response = parse(QueryResult.parser(), result);
+    long epoch = owners.servedAt(group, index).epoch();
+    if (response.getEpoch() != epoch) {
       throw new Violation(
           "a group reports the epoch of its last move",
-          "g%d n%d at %d: %d, not %d".formatted(group, node, index, answer.getEpoch(), epoch));
+          "g%d n%d at %d: %d, not %d".formatted(group, node, index, response.getEpoch(), epoch));
     }
-    for (KeyInfo listed : answer.getKeysList()) {
-      owners.answered(group, index, Slots.of(listed.getKey().toByteArray()), answer.getStatus());
+    for (KeyInfo listed : response.getKeysList()) {
+      owners.checkResponse(
+          group, index, Slots.of(listed.getKey().toByteArray()), response.getStatus());
     }
-    if (answer.hasLocked()) {
-      marks.hit(query.hasGet() ? Mark.READ_MET_LOCK : Mark.LIST_MET_LOCK);
+    if (response.hasLocked()) {
+      marks.hit(query.hasGet() ? CoverageMark.READ_MET_LOCK : CoverageMark.LIST_MET_LOCK);
     } else if (query.hasGet()) {
-      checkGet(node, index, query.getGet().getKey(), answer);
+      checkGet(node, index, query.getGet().getKey(), response);
       if (index == lastIndex) {
-        transactions.read(query, answer);
+        transactions.checkRead(query, response);
       }
     }
   }
@@ -284,20 +298,21 @@ public final class KvCommandChecker implements CommandChecker {
    * Checks a read of one key. An expired key must be absent even before it is physically deleted
    * (H57 in docs/internals/hazards.md).
    */
-  private void checkGet(int node, long index, ByteString key, QueryResult answer) {
+  private void checkGet(int node, long index, ByteString key, QueryResult response) {
     int slot = Slots.of(key.toByteArray());
-    owners.answered(group, index, slot, answer.getStatus());
+    owners.checkResponse(group, index, slot, response.getStatus());
     // Keys with this prefix also get stale reads, whose timestamps do not constrain the slot's next
     // owner.
-    if (!key.startsWith(KeyHistory.CHECKED) && owners.at(group, index).slots().get(slot)) {
-      owners.used(slot, answer.getClockMillis());
+    if (!key.startsWith(KeyHistory.CHECKED_PREFIX)
+        && owners.servedAt(group, index).slots().get(slot)) {
+      owners.recordAccess(slot, response.getClockMillis());
     }
-    if (answer.getExpiresAtMillis() != 0
-        && answer.getExpiresAtMillis() <= answer.getClockMillis()) {
+    if (response.getExpiresAtMillis() != 0
+        && response.getExpiresAtMillis() <= response.getClockMillis()) {
       throw new Violation(
           "expired keys are absent",
           "g%d n%d: at %d a key was there that expired at %d"
-              .formatted(group, node, answer.getClockMillis(), answer.getExpiresAtMillis()));
+              .formatted(group, node, response.getClockMillis(), response.getExpiresAtMillis()));
     }
   }
 }

@@ -9,8 +9,8 @@ import dev.flotilla.proto.mvcc.v1.QueryResult;
 import dev.flotilla.proto.mvcc.v1.Status;
 import dev.flotilla.raft.fsm.CommittedEntry;
 import dev.flotilla.simulation.model.MvccModel;
-import dev.flotilla.simulation.world.Mark;
-import dev.flotilla.simulation.world.Marks;
+import dev.flotilla.simulation.world.CoverageMark;
+import dev.flotilla.simulation.world.CoverageMarks;
 import dev.flotilla.simulation.world.Violation;
 import java.util.HashMap;
 import java.util.List;
@@ -24,11 +24,11 @@ public final class MvccCommandChecker implements CommandChecker {
   private record CommandId(long high, long low, long seq) {}
 
   private final int group;
-  private final Marks marks;
+  private final CoverageMarks marks;
   private final MvccModel model = new MvccModel();
-  private final Map<CommandId, CommandResult> answers = new HashMap<>();
+  private final Map<CommandId, CommandResult> firstResults = new HashMap<>();
 
-  public MvccCommandChecker(int group, Marks marks) {
+  public MvccCommandChecker(int group, CoverageMarks marks) {
     this.group = group;
     this.marks = marks;
   }
@@ -39,10 +39,10 @@ public final class MvccCommandChecker implements CommandChecker {
   }
 
   @Override
-  public void applied(CommittedEntry entry, List<byte[]> results) {
+  public void onApplied(CommittedEntry entry, List<byte[]> results) {
     long revision = model.revision();
-    model.begin(entry.term(), entry.stampMillis());
-    marks.hitIf(model.revision() > revision, Mark.STORE_LEASE_ENDED);
+    model.beginEntry(entry.term(), entry.stampMillis());
+    marks.hitIf(model.revision() > revision, CoverageMark.STORE_LEASE_ENDED);
     for (int i = 0; i < results.size(); i++) {
       checkCommand(
           entry.index(),
@@ -57,33 +57,35 @@ public final class MvccCommandChecker implements CommandChecker {
       return;
     }
     if (result.getStatus() == Status.STATUS_SESSION_EXPIRED) {
-      marks.hit(Mark.SESSION_EXPIRED);
+      marks.hit(CoverageMark.SESSION_EXPIRED);
       return;
     }
-    CommandId caller =
+    CommandId commandId =
         new CommandId(command.getClientIdHigh(), command.getClientIdLow(), command.getSeq());
-    CommandResult first = answers.putIfAbsent(caller, result);
+    CommandResult first = firstResults.putIfAbsent(commandId, result);
     if (first == null) {
       compare(index, command, result);
       return;
     }
-    marks.hit(Mark.ANSWERED_FROM_SESSION);
+    marks.hit(CoverageMark.ANSWERED_FROM_SESSION);
     if (!first.equals(result)) {
       throw new Violation(
           "each (client, seq) takes effect once",
           "g%d: %s gave {%s} and at %d {%s}"
-              .formatted(group, caller, oneLine(first), index, oneLine(result)));
+              .formatted(group, commandId, oneLine(first), index, oneLine(result)));
     }
   }
 
   private void compare(long index, Command command, CommandResult result) {
     long revision = model.revision();
     CommandResult expected = model.execute(withLeaseId(command, result));
-    marks.hitIf(model.revision() > revision && command.hasTxn(), Mark.TRANSACTION_WROTE);
+    marks.hitIf(model.revision() > revision && command.hasTxn(), CoverageMark.TRANSACTION_WROTE);
     marks.hitIf(
-        expected.getStatus() != Status.STATUS_OK && command.hasTxn(), Mark.TRANSACTION_REFUSED);
+        expected.getStatus() != Status.STATUS_OK && command.hasTxn(),
+        CoverageMark.TRANSACTION_REFUSED);
     marks.hitIf(
-        command.hasRenewLeases() && expected.getTtlSeconds(0) > 0, Mark.STORE_LEASE_RENEWED);
+        command.hasRenewLeases() && expected.getTtlSeconds(0) > 0,
+        CoverageMark.STORE_LEASE_RENEWED);
     if (!expected.equals(result)) {
       throw new Violation(
           "the ordered store does what its model does",
@@ -105,13 +107,13 @@ public final class MvccCommandChecker implements CommandChecker {
   }
 
   @Override
-  public void queried(int node, long index, byte[] query, byte[] result) {
-    QueryResult answer = parse(QueryResult.parser(), result);
-    if (answer.getRevision() > model.revision()
-        || answer.getCompactRevision() > model.compacted()) {
+  public void onQueried(int node, long index, byte[] query, byte[] result) {
+    QueryResult response = parse(QueryResult.parser(), result);
+    if (response.getRevision() > model.revision()
+        || response.getCompactRevision() > model.compacted()) {
       throw new Violation(
           "no replica is ahead of the log",
-          "g%d n%d: {%s} at %d".formatted(group, node, oneLine(answer), model.revision()));
+          "g%d n%d: {%s} at %d".formatted(group, node, oneLine(response), model.revision()));
     }
   }
 }

@@ -21,13 +21,13 @@ public final class NodeConditions {
    * The time within which the driver must detect a condition of a node whose reports have arrived
    * on time.
    */
-  private static final long NOTICE_NANOS = 1_600_000_000L;
+  private static final long DETECTION_NANOS = 1_600_000_000L;
 
   /** The detection time after irregular reports, which make the failure detector wait longer. */
-  private static final long SLOW_NOTICE_NANOS = 7_000_000_000L;
+  private static final long SLOW_DETECTION_NANOS = 7_000_000_000L;
 
   /** The fsync latency at which a node may miss its leaders' heartbeats. */
-  private static final long SILENCING_SYNC_NANOS = 200_000_000L;
+  private static final long UNRESPONSIVE_SYNC_NANOS = 200_000_000L;
 
   /**
    * A condition of a node. The {@code MAYBE_} conditions are over-approximations that hold during
@@ -42,9 +42,9 @@ public final class NodeConditions {
     NOT_READY,
     DISK_OVER_LIMIT,
     /** Other nodes may not receive the node's messages. */
-    MAYBE_UNHEARD,
+    MAYBE_UNRESPONSIVE,
     /** The node may perform worse than the other nodes. */
-    MAYBE_SICK,
+    MAYBE_UNHEALTHY,
     /** The node's health reports may be late or missing. */
     MAYBE_UNREPORTED,
     /** A driver on this node would make no progress. */
@@ -86,14 +86,14 @@ public final class NodeConditions {
     Integer before = startCounts.put(host.id(), host.startCount());
     boolean restarted = before != null && before != host.startCount();
     long sync = host.diskFaults().syncNanos();
-    boolean unheard =
+    boolean unresponsive =
         !host.isUp()
             || restarted
             || host.isPaused()
-            || sync >= SILENCING_SYNC_NANOS
-            || hasNetworkTrouble(host.id());
-    boolean sick =
-        unheard
+            || sync >= UNRESPONSIVE_SYNC_NANOS
+            || hasNetworkFault(host.id());
+    boolean unhealthy =
+        unresponsive
             || sync > fastestSync
             || world.balancers().stream().anyMatch(other -> isCut(host.id(), other.id()));
     List<NodeCondition> found = new ArrayList<>();
@@ -104,14 +104,14 @@ public final class NodeConditions {
             case NOT_READY ->
                 host.uptimeNanos() < PlacementLimits.MIN_UPTIME.toNanos() - 2 * SAMPLE_NANOS;
             case DISK_OVER_LIMIT ->
-                host.troubles().usedDiskPercent() > PlacementLimits.MAX_DISK_PERCENT;
+                host.healthFaults().usedDiskPercent() > PlacementLimits.MAX_DISK_PERCENT;
 
-            case MAYBE_UNHEARD -> unheard;
-            case MAYBE_SICK -> sick;
-            case MAYBE_UNREPORTED -> unheard || host.troubles().reportDelayNanos() > 0;
+            case MAYBE_UNRESPONSIVE -> unresponsive;
+            case MAYBE_UNHEALTHY -> unhealthy;
+            case MAYBE_UNREPORTED -> unresponsive || host.healthFaults().reportDelayNanos() > 0;
             case STALLED ->
                 host.isPaused()
-                    || host.troubles().driverStalledUntilNanos() > world.timeline().nowNanos();
+                    || host.healthFaults().driverStalledUntilNanos() > world.timeline().nowNanos();
           };
       if (holds) {
         found.add(condition);
@@ -120,9 +120,9 @@ public final class NodeConditions {
     return found;
   }
 
-  private boolean hasNetworkTrouble(int node) {
+  private boolean hasNetworkFault(int node) {
     LinkConditions links = world.network().conditions();
-    return !(links.equals(normalLinks) || links.equals(LinkConditions.CALM))
+    return !(links.equals(normalLinks) || links.equals(LinkConditions.RELIABLE))
         || world.network().losesPackets(node)
         || world.network().distances().isAnySlow()
         || world.hosts().stream().anyMatch(other -> isCut(node, other.id()));
@@ -148,7 +148,7 @@ public final class NodeConditions {
    * Returns whether, at the given time, the condition had lasted long enough that any driver must
    * have detected it.
    */
-  boolean isKnown(int node, NodeCondition condition, long atNanos) {
+  boolean mustBeDetected(int node, NodeCondition condition, long atNanos) {
     int last = sampleAt(atNanos);
     int before = last;
     long heldNanos = 0;
@@ -158,7 +158,7 @@ public final class NodeConditions {
     boolean irregular =
         IntStream.rangeClosed(0, condition == NodeCondition.DOWN ? before : last)
             .anyMatch(i -> isAnyStalled(i) || holds(i, node, NodeCondition.MAYBE_UNREPORTED));
-    return heldNanos >= (irregular ? SLOW_NOTICE_NANOS : NOTICE_NANOS);
+    return heldNanos >= (irregular ? SLOW_DETECTION_NANOS : DETECTION_NANOS);
   }
 
   /**
@@ -176,8 +176,8 @@ public final class NodeConditions {
   }
 
   /** Returns whether the condition recently held long enough for the node to be declared dead. */
-  boolean lastedUntilDead(int node, NodeCondition condition, long atNanos) {
+  boolean lastedForDeadTimeout(int node, NodeCondition condition, long atNanos) {
     long waitNanos = PlacementLimits.DEAD_AFTER.toNanos();
-    return durationBefore(node, condition, atNanos, waitNanos + SLOW_NOTICE_NANOS) >= waitNanos;
+    return durationBefore(node, condition, atNanos, waitNanos + SLOW_DETECTION_NANOS) >= waitNanos;
   }
 }

@@ -24,17 +24,17 @@ import java.util.List;
  */
 public final class QuotaChecks {
   /** The prefix of the only quota that may evict any of its keys. */
-  public static final String CACHE = "cache/";
+  public static final String CACHE_PREFIX = "cache/";
 
   /** The prefix of a quota that evicts only keys with a TTL. */
-  public static final String MIXED = "mixed/";
+  public static final String MIXED_PREFIX = "mixed/";
 
-  /** The prefix of the keys under {@link #MIXED} that have a TTL. */
-  public static final String VOLATILE = MIXED + "volatile/";
+  /** The prefix of the keys under {@link #MIXED_PREFIX} that have a TTL. */
+  public static final String VOLATILE_PREFIX = MIXED_PREFIX + "volatile/";
 
-  public static final String ONLY_THE_CACHE = "no key outside an evicting quota is evicted";
+  public static final String EVICTION_RULE = "no key outside an evicting quota is evicted";
 
-  private static final byte[] GET_USE =
+  private static final byte[] USAGE_QUERY =
       QuotaQuery.newBuilder().setUse(GetQuotaUse.getDefaultInstance()).build().toByteArray();
 
   private QuotaChecks() {}
@@ -43,21 +43,21 @@ public final class QuotaChecks {
    * Checks the quotas' usage counters against a full scan, and returns whether there are any
    * quotas. Accepts a state machine of any type.
    */
-  static boolean requireRightCounts(StateMachine machine, String where) {
-    StateMachine real =
+  static boolean requireCorrectUsage(StateMachine machine, String where) {
+    StateMachine unwrapped =
         machine instanceof CheckedStateMachine checked ? checked.machine() : machine;
-    if (!(real instanceof KvStateMachine kv) || usesOf(kv).isEmpty()) {
+    if (!(unwrapped instanceof KvStateMachine kv) || usagesOf(kv).isEmpty()) {
       return false;
     }
-    List<String> wrong = kv.wrongQuotaCounts();
-    if (!wrong.isEmpty()) {
-      throw new Violation("a quota's count equals a walk", where + ": " + wrong.getFirst());
+    List<String> mismatches = kv.auditQuotaCounts();
+    if (!mismatches.isEmpty()) {
+      throw new Violation("a quota's count equals a walk", where + ": " + mismatches.getFirst());
     }
     return true;
   }
 
-  private static List<QuotaUse> usesOf(StateMachine machine) {
-    return Protobufs.parse(QuotaResult.parser(), machine.queryOwn(GET_USE, 0)).getUsesList();
+  private static List<QuotaUse> usagesOf(StateMachine machine) {
+    return Protobufs.parse(QuotaResult.parser(), machine.queryOwn(USAGE_QUERY, 0)).getUsesList();
   }
 
   /**
@@ -65,22 +65,25 @@ public final class QuotaChecks {
    * each exceeded quota has evicted keys or rejects writes.
    */
   public static void requireEnforced(List<Quota> quotas, Collection<StateMachine> groups) {
-    List<List<QuotaUse>> uses = requireCounted(quotas, groups, "at the end");
+    List<List<QuotaUse>> usages = requireCounted(quotas, groups, "at the end");
     for (int i = 0; i < quotas.size(); i++) {
       Quota quota = quotas.get(i);
-      int place = i;
-      List<QuotaUse> parts = uses.stream().map(group -> group.get(place)).toList();
-      long sum = parts.stream().mapToLong(QuotaUse::getBytes).sum();
+      int quotaIndex = i;
+      List<QuotaUse> groupUsages = usages.stream().map(group -> group.get(quotaIndex)).toList();
+      long sum = groupUsages.stream().mapToLong(QuotaUse::getBytes).sum();
       long evictable = quota.getEvicts() ? sum : 0;
       if (quota.getOnlyVolatile()) {
-        evictable = parts.stream().mapToLong(QuotaUse::getVolatileBytes).sum();
+        evictable = groupUsages.stream().mapToLong(QuotaUse::getVolatileBytes).sum();
       }
       boolean isFull = sum - evictable >= quota.getBytes();
       if ((evictable > 0 && sum > quota.getBytes())
-          || parts.stream().anyMatch(part -> isFull != part.getRule().getFullMillis() > 0)) {
+          || groupUsages.stream()
+              .anyMatch(usage -> isFull != usage.getRule().getFullMillis() > 0)) {
         throw new Violation(
             "a quota that is exceeded evicts or refuses",
-            Protobufs.oneLine(quota) + " has " + parts.stream().map(Protobufs::oneLine).toList());
+            Protobufs.oneLine(quota)
+                + " has "
+                + groupUsages.stream().map(Protobufs::oneLine).toList());
       }
     }
   }
@@ -99,9 +102,9 @@ public final class QuotaChecks {
             .setExactSizes(quota.getExactSizes())
             .setOnlyVolatile(quota.getOnlyVolatile()));
     for (StateMachine group : groups) {
-      applyOwn(group, QuotaCommand.newBuilder().setSet(rules).build().toByteArray());
-      while (usesOf(group).stream().anyMatch(QuotaUse::getCounting)) {
-        applyOwn(group, group.wake().orElseThrow().command());
+      applyInternal(group, QuotaCommand.newBuilder().setSet(rules).build().toByteArray());
+      while (usagesOf(group).stream().anyMatch(QuotaUse::getCounting)) {
+        applyInternal(group, group.wake().orElseThrow().command());
       }
     }
     requireCounted(quotas, groups, "after a restore");
@@ -111,12 +114,12 @@ public final class QuotaChecks {
       List<Quota> quotas, Collection<StateMachine> groups, String where) {
     List<List<QuotaUse>> all = new ArrayList<>();
     for (StateMachine group : groups) {
-      requireRightCounts(group, where);
-      all.add(usesOf(group));
+      requireCorrectUsage(group, where);
+      all.add(usagesOf(group));
       List<ByteString> counted =
           all.getLast().stream()
-              .filter(use -> !use.getCounting())
-              .map(use -> use.getRule().getPrefix())
+              .filter(usage -> !usage.getCounting())
+              .map(usage -> usage.getRule().getPrefix())
               .toList();
       if (!counted.equals(quotas.stream().map(Quota::getPrefix).toList())) {
         throw new Violation(
@@ -127,7 +130,7 @@ public final class QuotaChecks {
     return all;
   }
 
-  private static void applyOwn(StateMachine machine, byte[] command) {
+  private static void applyInternal(StateMachine machine, byte[] command) {
     AppliedPosition last = machine.applied();
     machine.apply(
         List.of(

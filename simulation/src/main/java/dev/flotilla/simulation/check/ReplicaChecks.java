@@ -3,7 +3,7 @@ package dev.flotilla.simulation.check;
 import dev.flotilla.raft.core.CoreStatus;
 import dev.flotilla.raft.core.MembershipStatus;
 import dev.flotilla.raft.core.RaftOptions;
-import dev.flotilla.simulation.world.Marks;
+import dev.flotilla.simulation.world.CoverageMarks;
 import dev.flotilla.simulation.world.Violation;
 
 /**
@@ -13,9 +13,9 @@ import dev.flotilla.simulation.world.Violation;
  */
 final class ReplicaChecks {
   final DurabilityChecker durability;
-  final QuorumContact contact;
-  final LeaderRounds rounds;
-  final Candidacy candidacy;
+  final QuorumContactChecker quorumContact;
+  final HeartbeatRoundChecker rounds;
+  final ElectionChecker election;
 
   /** The last index that the replica has sent as leader since its last start. */
   long sentUpTo;
@@ -31,15 +31,15 @@ final class ReplicaChecks {
   /** The replica's last seen incarnation, or 0 if the replica was not a member. */
   private long memberIncarnation;
 
-  ReplicaChecks(String name, RaftOptions options, Marks marks) {
+  ReplicaChecks(String name, RaftOptions options, CoverageMarks marks) {
     this.name = name;
     this.durability = new DurabilityChecker(name, marks);
-    this.contact = new QuorumContact(name, options);
-    this.rounds = new LeaderRounds(name, options);
-    this.candidacy = new Candidacy(name);
+    this.quorumContact = new QuorumContactChecker(name, options);
+    this.rounds = new HeartbeatRoundChecker(name, options);
+    this.election = new ElectionChecker(name);
   }
 
-  void noteIdentity(CoreStatus status) {
+  void recordIdentity(CoreStatus status) {
     boolean member = status.membershipStatus() == MembershipStatus.MEMBER;
     memberIncarnation = member ? status.incarnation() : 0;
   }
@@ -48,7 +48,7 @@ final class ReplicaChecks {
    * Records that the replica is being deleted, so the node's next replica of this group will have a
    * different incarnation.
    */
-  void closed() {
+  void onClosed() {
     open = false;
     memberIncarnation = 0;
   }

@@ -9,8 +9,8 @@ import dev.flotilla.proto.client.v1.RequestBatch;
 import dev.flotilla.proto.raft.v1.RaftMessage;
 import dev.flotilla.raft.ClientChannel;
 import dev.flotilla.raft.fsm.StateMachine;
+import dev.flotilla.simulation.world.CoverageMark;
 import dev.flotilla.simulation.world.Host;
-import dev.flotilla.simulation.world.Mark;
 import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
 import java.util.ArrayList;
@@ -29,12 +29,12 @@ final class RollCallChecker {
    * The highest commit index that a leader has made visible, by sending or applying it, and that
    * leader's term.
    */
-  private record Told(long index, long term) {}
+  private record VisibleCommit(long index, long term) {}
 
-  private static final Told NOTHING = new Told(0, 0);
+  private static final VisibleCommit NO_COMMIT = new VisibleCommit(0, 0);
 
   private final World world;
-  private final Map<Integer, Told> told = new TreeMap<>();
+  private final Map<Integer, VisibleCommit> visibleCommits = new TreeMap<>();
 
   RollCallChecker(World world) {
     this.world = world;
@@ -44,17 +44,18 @@ final class RollCallChecker {
    * Records and checks an outgoing Raft message. Called in the middle of the node's event-loop
    * iteration.
    */
-  void sending(Host host, RaftMessage message) {
-    committed(message.getGroup(), message.getAppendEntries().getCommitIndex(), message.getTerm());
-    committed(message.getGroup(), message.getHeartbeat().getCommitIndex(), message.getTerm());
+  void onSend(Host host, RaftMessage message) {
+    recordCommit(
+        message.getGroup(), message.getAppendEntries().getCommitIndex(), message.getTerm());
+    recordCommit(message.getGroup(), message.getHeartbeat().getCommitIndex(), message.getTerm());
     if (world.hasCaches() && (message.hasVoteRequest() || message.getVoteReply().getGranted())) {
       requireTerm(host, message.getGroup(), message.getTerm());
     }
   }
 
-  void committed(int group, long index, long term) {
-    if (index > told.getOrDefault(group, NOTHING).index) {
-      told.put(group, new Told(index, term));
+  void recordCommit(int group, long index, long term) {
+    if (index > visibleCommits.getOrDefault(group, NO_COMMIT).index) {
+      visibleCommits.put(group, new VisibleCommit(index, term));
     }
   }
 
@@ -86,15 +87,15 @@ final class RollCallChecker {
   }
 
   /** Records the arrival of a roll call, and returns a callback that checks the reply. */
-  Consumer<Reply> arrives(Host host, int group) {
-    Told before = told.getOrDefault(group, NOTHING);
+  Consumer<Reply> onArrival(Host host, int group) {
+    VisibleCommit before = visibleCommits.getOrDefault(group, NO_COMMIT);
     return reply -> {
       StateMachine machine = host.stateMachine(group);
       if (!reply.hasLeadership() || machine == null) {
         return;
       }
       if (reply.getTerm() < before.term) {
-        world.marks().hit(Mark.ROLL_CALL_AT_DEPOSED_LEADER);
+        world.marks().hit(CoverageMark.ROLL_CALL_AT_DEPOSED_LEADER);
       } else if (machine.applied().index() < before.index) {
         throw new Violation(
             "a roll call sees what was committed before",

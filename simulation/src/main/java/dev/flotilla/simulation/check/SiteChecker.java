@@ -7,9 +7,9 @@ import dev.flotilla.proto.control.v1.LeaderMove;
 import dev.flotilla.proto.control.v1.NodeSpec;
 import dev.flotilla.proto.control.v1.NodeState;
 import dev.flotilla.raft.core.CoreStatus;
+import dev.flotilla.simulation.world.CoverageMark;
 import dev.flotilla.simulation.world.Host;
 import dev.flotilla.simulation.world.HostClock;
-import dev.flotilla.simulation.world.Mark;
 import dev.flotilla.simulation.world.Protobufs;
 import dev.flotilla.simulation.world.Topology;
 import dev.flotilla.simulation.world.Violation;
@@ -33,10 +33,10 @@ public final class SiteChecker {
    * The time limit for a leader to reach the preferred site. Allows for an election, a new driver,
    * the minimum uptime of a returning node, and two leadership transfers.
    */
-  private static final long PATIENCE_NANOS = 10_000_000_000L;
+  private static final long LEADER_PLACEMENT_TIMEOUT_NANOS = 10_000_000_000L;
 
   /** The time without faults after which the driver considers every running node stable. */
-  private static final long STEADY_NANOS = 7_000_000_000L;
+  private static final long STABLE_AFTER_NANOS = 7_000_000_000L;
 
   /** Allows for a response still in flight, and for clock drift. */
   private static final long TOLERANCE_NANOS = 400_000_000L;
@@ -45,45 +45,49 @@ public final class SiteChecker {
 
   private final World world;
   private final Topology topology;
-  private final MetaChecker meta;
-  private final SiteWeather weather;
+  private final MetadataChecker metaChecker;
+  private final SiteOutageTracker outages;
 
   // Both maps are keyed by group.
   private final Map<Integer, Voters> voters = new TreeMap<>();
-  private final Map<Integer, Long> lastLedWellNanos = new TreeMap<>();
+  private final Map<Integer, Long> lastWellPlacedNanos = new TreeMap<>();
 
   /**
    * The last time at which each node was both unreachable and recorded as unresponsive in the
    * metadata group.
    */
-  private final Map<Integer, Long> lastSilentNanos = new TreeMap<>();
+  private final Map<Integer, Long> lastUnresponsiveNanos = new TreeMap<>();
 
-  public SiteChecker(World world, MetaChecker meta) {
+  public SiteChecker(World world, MetadataChecker metaChecker) {
     this.world = world;
     this.topology = world.topology();
-    this.meta = meta;
-    this.weather = new SiteWeather(world);
+    this.metaChecker = metaChecker;
+    this.outages = new SiteOutageTracker(world);
   }
 
   /** Checks the current voters and leaders. Must be called periodically. */
   public void sample() {
-    weather.sample();
+    outages.sample();
     world.groups().forEach(this::checkVoters);
-    ClusterState state = meta.state();
+    ClusterState state = metaChecker.state();
     if (state == null) {
       return;
     }
-    world.marks().hitIf(weather.away() != 0 && !state.moves().isEmpty(), Mark.MOVE_WHILE_SITE_AWAY);
+    world
+        .marks()
+        .hitIf(
+            outages.unavailableSite() != 0 && !state.moves().isEmpty(),
+            CoverageMark.MOVE_WHILE_SITE_AWAY);
     world.groups().forEach(group -> checkLeader(state, group));
     Host driver = world.leader(Topology.META);
     state
         .health()
-        .forEach((node, mark) -> {
-          if (mark.getSilentSinceMillis() != 0
-              && !weather.isReachable(node)
+        .forEach((node, health) -> {
+          if (health.getSilentSinceMillis() != 0
+              && !outages.isReachable(node)
               && driver != null
-              && weather.isReachable(driver.id())) {
-            lastSilentNanos.put(node, now());
+              && outages.isReachable(driver.id())) {
+            lastUnresponsiveNanos.put(node, now());
           }
         });
   }
@@ -107,7 +111,7 @@ public final class SiteChecker {
   private void requireNoNewMajority(
       int group, Collection<Integer> before, Collection<Integer> after) {
     for (int site = 1; site <= topology.zones(); site++) {
-      if (count(after, site) > Math.max(after.size() / 2, count(before, site))) {
+      if (countInSite(after, site) > Math.max(after.size() / 2, countInSite(before, site))) {
         throw new Violation(
             "no planned step gives a site a majority",
             "g%d went from %s to %s".formatted(group, before, after));
@@ -118,20 +122,22 @@ public final class SiteChecker {
   private void checkLeader(ClusterState state, int group) {
     Host leader = world.leader(group);
     int best = bestSite(state, group);
-    boolean isJudged = best != 0 && hasMajority(group) && hasMajority(Topology.META);
-    boolean isWell =
-        leader != null && weather.isReachable(leader.id()) && topology.site(leader.id()) <= best;
-    if (!isJudged || isWell) {
-      lastLedWellNanos.put(group, now());
+    boolean ruleApplies = best != 0 && hasMajority(group) && hasMajority(Topology.META);
+    boolean isWellPlaced =
+        leader != null && outages.isReachable(leader.id()) && topology.site(leader.id()) <= best;
+    if (!ruleApplies || isWellPlaced) {
+      lastWellPlacedNanos.put(group, now());
     }
     world
         .marks()
         .hitIf(
-            isJudged && weather.away() != 0 && now() - weather.calmSinceNanos() > PATIENCE_NANOS,
-            Mark.LEADERS_JUDGED_WHILE_SITE_AWAY);
+            ruleApplies
+                && outages.unavailableSite() != 0
+                && now() - outages.stableSinceNanos() > LEADER_PLACEMENT_TIMEOUT_NANOS,
+            CoverageMark.LEADERS_JUDGED_WHILE_SITE_AWAY);
     long sinceNanos =
-        Math.max(weather.calmSinceNanos(), lastLedWellNanos.getOrDefault(group, now()));
-    if (now() - sinceNanos > PATIENCE_NANOS) {
+        Math.max(outages.stableSinceNanos(), lastWellPlacedNanos.getOrDefault(group, now()));
+    if (now() - sinceNanos > LEADER_PLACEMENT_TIMEOUT_NANOS) {
       throw new Violation(
           "leaders reach the first site that can lead",
           "g%d is not led from z%d: %s".formatted(group, best, world.leaderStatus(group)));
@@ -140,12 +146,12 @@ public final class SiteChecker {
 
   private Set<Integer> votersOf(int group) {
     Voters known = voters.get(group);
-    return known == null || meta.isRemoved(group) ? Set.of() : known.nodes;
+    return known == null || metaChecker.isRemoved(group) ? Set.of() : known.nodes;
   }
 
   private boolean hasMajority(int group) {
     Set<Integer> nodes = votersOf(group);
-    return 2 * nodes.stream().filter(weather::isReachable).count() > nodes.size();
+    return 2 * nodes.stream().filter(outages::isReachable).count() > nodes.size();
   }
 
   /**
@@ -153,7 +159,7 @@ public final class SiteChecker {
    */
   private int bestSite(ClusterState state, int group) {
     return votersOf(group).stream()
-        .filter(node -> weather.isReachable(node) && !HealthChecker.isDegraded(state, node))
+        .filter(node -> outages.isReachable(node) && !HealthChecker.isDegraded(state, node))
         .map(node -> state.nodes().getOrDefault(node, NodeSpec.getDefaultInstance()))
         .filter(node -> node.getState() == NodeState.NODE_STATE_ACTIVE && !node.getPaused())
         .mapToInt(node -> topology.site(node.getId()))
@@ -162,14 +168,14 @@ public final class SiteChecker {
   }
 
   /** Checks the new groups and leadership transfers in a change of the cluster state. */
-  public void changed(ClusterState before, ClusterState after) {
+  public void onStateChange(ClusterState before, ClusterState after) {
     for (GroupSpec spec : after.specs().values()) {
-      GroupSpec was = before.specs().get(spec.getId());
-      if (was == null && !PlacementLimits.setting(before, "sites").isEmpty()) {
+      GroupSpec previous = before.specs().get(spec.getId());
+      if (previous == null && !PlacementLimits.setting(before, "sites").isEmpty()) {
         requireNoNewMajority(spec.getId(), List.of(), after.hostsOf(spec.getId()));
-      } else if (was != null
+      } else if (previous != null
           && spec.hasLeaderMove()
-          && !spec.getLeaderMove().equals(was.getLeaderMove())) {
+          && !spec.getLeaderMove().equals(previous.getLeaderMove())) {
         checkTransfer(before, spec);
       }
     }
@@ -178,27 +184,29 @@ public final class SiteChecker {
   private void checkTransfer(ClusterState state, GroupSpec spec) {
     LeaderMove move = spec.getLeaderMove();
     long atNanos = HostClock.timelineNanos(move.getCause().getStartedAtMillis());
-    String step = "g" + spec.getId() + ": " + Protobufs.oneLine(move);
+    String description = "g" + spec.getId() + ": " + Protobufs.oneLine(move);
     if (move.getCause().getRule().equals(PlacementRule.EVACUATE.text())) {
       Voters known = voters.get(spec.getId());
-      boolean isJudged =
+      boolean ruleApplies =
           known != null
               && !spec.hasReplicaMove()
-              && atNanos - Math.max(known.sinceNanos, weather.calmSinceNanos()) > STEADY_NANOS;
-      world.marks().hitIf(isJudged, Mark.EVACUATION_JUDGED);
-      if (isJudged && topology.site(move.getTo()) > bestSite(state, spec.getId())) {
-        throw new Violation("an evacuation follows the order of the sites", step);
+              && atNanos - Math.max(known.sinceNanos, outages.stableSinceNanos())
+                  > STABLE_AFTER_NANOS;
+      world.marks().hitIf(ruleApplies, CoverageMark.EVACUATION_JUDGED);
+      if (ruleApplies && topology.site(move.getTo()) > bestSite(state, spec.getId())) {
+        throw new Violation("an evacuation follows the order of the sites", description);
       }
       return;
     }
     if (topology.site(move.getTo()) > topology.site(move.getFrom())) {
-      throw new Violation("balancing takes no leadership to a later site", step);
+      throw new Violation("balancing takes no leadership to a later site", description);
     }
-    Long silentNanos = lastSilentNanos.get(move.getTo());
-    world.marks().hitIf(silentNanos != null, Mark.PREFERRED_AFTER_RETURN);
-    if (silentNanos != null
-        && atNanos - silentNanos < PlacementLimits.MIN_UPTIME.toNanos() - TOLERANCE_NANOS) {
-      throw new Violation("a node that was silent answers for a while before it leads", step);
+    Long unresponsiveNanos = lastUnresponsiveNanos.get(move.getTo());
+    world.marks().hitIf(unresponsiveNanos != null, CoverageMark.PREFERRED_AFTER_RETURN);
+    if (unresponsiveNanos != null
+        && atNanos - unresponsiveNanos < PlacementLimits.MIN_UPTIME.toNanos() - TOLERANCE_NANOS) {
+      throw new Violation(
+          "a node that was silent answers for a while before it leads", description);
     }
   }
 
@@ -208,8 +216,8 @@ public final class SiteChecker {
    *
    * @param live the running nodes that belong to the cluster
    */
-  public List<String> flaws(List<Integer> live) {
-    List<String> flaws = new ArrayList<>();
+  public List<String> findProblems(List<Integer> live) {
+    List<String> problems = new ArrayList<>();
     for (int group : world.groups()) {
       CoreStatus leader = world.leaderStatus(group);
       if (leader == null) {
@@ -217,26 +225,28 @@ public final class SiteChecker {
       }
       Set<Integer> nodes = leader.membership().voters();
       if (!live.containsAll(nodes)) {
-        flaws.add("g%d has the voters %s among the live nodes %s".formatted(group, nodes, live));
+        problems.add("g%d has the voters %s among the live nodes %s".formatted(group, nodes, live));
       }
       for (int node : live) {
-        if (nodes.contains(node) ? leadsBetter(node, leader.leader()) : votesBetter(node, nodes)) {
-          flaws.add(
+        if (nodes.contains(node)
+            ? isBetterLeader(node, leader.leader())
+            : isBetterVoter(node, nodes)) {
+          problems.add(
               "g%d on %s, led by n%d, should use n%d"
                   .formatted(group, nodes, leader.leader(), node));
         }
       }
     }
-    return flaws;
+    return problems;
   }
 
-  private boolean leadsBetter(int node, int leader) {
+  private boolean isBetterLeader(int node, int leader) {
     return topology.site(node) == topology.site(leader)
-        ? leaderships(leader) - leaderships(node) >= 2
+        ? leaderCount(leader) - leaderCount(node) >= 2
         : topology.site(node) < topology.site(leader);
   }
 
-  private long leaderships(int node) {
+  private long leaderCount(int node) {
     return world.groups().stream()
         .filter(group -> world.host(node).equals(world.leader(group)))
         .count();
@@ -246,15 +256,16 @@ public final class SiteChecker {
    * Returns whether making the node a voter could end one site's majority, or give one of the two
    * most preferred sites its first voter.
    */
-  private boolean votesBetter(int node, Set<Integer> nodes) {
+  private boolean isBetterVoter(int node, Set<Integer> nodes) {
     int site = topology.site(node);
     int half = nodes.size() / 2;
-    boolean breaksRule =
-        nodes.stream().anyMatch(voter -> count(nodes, topology.site(voter)) > half);
-    return (breaksRule && count(nodes, site) < half) || (site <= 2 && count(nodes, site) == 0);
+    boolean hasSiteMajority =
+        nodes.stream().anyMatch(voter -> countInSite(nodes, topology.site(voter)) > half);
+    return (hasSiteMajority && countInSite(nodes, site) < half)
+        || (site <= 2 && countInSite(nodes, site) == 0);
   }
 
-  private long count(Collection<Integer> nodes, int site) {
+  private long countInSite(Collection<Integer> nodes, int site) {
     return nodes.stream().filter(node -> topology.site(node) == site).count();
   }
 

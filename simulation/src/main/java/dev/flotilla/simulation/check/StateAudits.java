@@ -24,22 +24,22 @@ public final class StateAudits {
    * Compares the key counters of the Redis databases with a full scan. Accepts a state machine of
    * any type.
    */
-  static void requireRightCounters(StateMachine machine, String where) {
-    List<String> wrong =
-        machine instanceof KvStateMachine kv ? kv.wrongDatabaseCounts() : List.of();
-    if (!wrong.isEmpty()) {
-      throw new Violation("the key counters equal a scan", where + ": " + wrong.getFirst());
+  static void requireCorrectKeyCounts(StateMachine machine, String where) {
+    List<String> mismatches =
+        machine instanceof KvStateMachine kv ? kv.auditDatabaseCounts() : List.of();
+    if (!mismatches.isEmpty()) {
+      throw new Violation("the key counters equal a scan", where + ": " + mismatches.getFirst());
     }
   }
 
   /** Checks that no lock, intent or commit decision of any transaction is still stored. */
-  public static void requireNothingLeft(StateMachine machine, String rule) {
+  public static void requireNoTransactionState(StateMachine machine, String rule) {
     Query query = Query.newBuilder().setUnfinished(ListUnfinished.newBuilder().setLimit(9)).build();
-    QueryResult left =
+    QueryResult remaining =
         Protobufs.parse(QueryResult.parser(), machine.queryOwn(query.toByteArray(), 0));
-    if (left.getStatus() != Status.STATUS_OK
-        || !left.getUnfinished().equals(UnfinishedPage.getDefaultInstance())) {
-      throw new Violation(rule, Protobufs.oneLine(left));
+    if (remaining.getStatus() != Status.STATUS_OK
+        || !remaining.getUnfinished().equals(UnfinishedPage.getDefaultInstance())) {
+      throw new Violation(rule, Protobufs.oneLine(remaining));
     }
   }
 
@@ -47,12 +47,12 @@ public final class StateAudits {
    * Checks that each part belongs to a key or an intent or is queued for garbage collection, and
    * that the indexes are complete.
    */
-  public static void requireSound(StateMachine machine, String where) {
-    StateMachine real =
+  public static void requireConsistent(StateMachine machine, String where) {
+    StateMachine unwrapped =
         machine instanceof CheckedStateMachine checked ? checked.machine() : machine;
-    requireRightCounters(real, where);
-    StateAudit audit = ((KvStateMachine) real).audit();
-    if (!audit.indexesMatch() || audit.stateHash() != real.stateHash()) {
+    requireCorrectKeyCounts(unwrapped, where);
+    StateAudit audit = ((KvStateMachine) unwrapped).audit();
+    if (!audit.indexesMatch() || audit.stateHash() != unwrapped.stateHash()) {
       throw new Violation("no part outlives its key", where + ": " + audit);
     }
   }

@@ -17,9 +17,9 @@ import dev.flotilla.proto.kv.v1.SlotLock;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.range.RangeOrder;
-import dev.flotilla.simulation.check.PartWrites.KeyEffect;
-import dev.flotilla.simulation.world.Mark;
-import dev.flotilla.simulation.world.Marks;
+import dev.flotilla.simulation.check.KeyEffects.KeyEffect;
+import dev.flotilla.simulation.world.CoverageMark;
+import dev.flotilla.simulation.world.CoverageMarks;
 import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
 import java.util.ArrayList;
@@ -54,13 +54,14 @@ import java.util.stream.IntStream;
  * </ul>
  */
 public final class TxnChecker {
-  private static final String APPLIED = "a lock is applied exactly if a decision lists it";
-  private static final String UNCHANGED = "nothing else changes a locked key";
-  private static final String ONE_ANSWER = "a number has one answer and at most one decision";
-  private static final String FENCES = "fences never fall";
+  private static final String APPLIED_RULE = "a lock is applied exactly if a decision lists it";
+  private static final String UNCHANGED_RULE = "nothing else changes a locked key";
+  private static final String ONE_RESPONSE_RULE =
+      "a number has one answer and at most one decision";
+  private static final String FENCE_RULE = "fences never fall";
 
   /** A Commit that has stored a decision. */
-  public record Decided(long atNanos, Command commit) {}
+  public record DecidedCommit(long atNanos, Command commit) {}
 
   /** An attempt's identity, with a hash code that is equal in every JVM. */
   private record AttemptId(long ballot, long random) {
@@ -69,35 +70,35 @@ public final class TxnChecker {
     }
   }
 
-  private record Place(AttemptId attempt, int slot) {}
+  private record LockId(AttemptId attempt, int slot) {}
 
   /**
    * An attempt's lock on its keys in one slot.
    *
    * @param group the group in which the lock was acquired
    */
-  private record Lock(int group, Place place, long number, List<KeyEffect> keys) {}
+  private record Lock(int group, LockId lockId, long number, List<KeyEffect> keys) {}
 
   private record Decision(int group, Attempt attempt, List<SlotLock> locks) {}
 
   private record Fence(int group, long ballot) {}
 
-  private record CallerNumber(long high, long low, long seq) {}
+  private record RequestId(long clientIdHigh, long clientIdLow, long seq) {}
 
-  private record Stored(AttemptId attempt, CommandResult answer) {}
+  private record StoredResponse(AttemptId attempt, CommandResult response) {}
 
   private final World world;
-  private final Marks marks;
+  private final CoverageMarks marks;
   private final SlotOwnership owners;
   private final KeyHistory history;
   private final IntentChecker intents;
-  private final Map<Place, Lock> locks = new HashMap<>();
-  private final Set<Place> released = new HashSet<>();
+  private final Map<LockId, Lock> locks = new HashMap<>();
+  private final Set<LockId> released = new HashSet<>();
   private final SortedMap<ByteString, Lock> lockedKeys = new TreeMap<>(RangeOrder.BYTES);
   private final Map<AttemptId, Decision> decisions = new LinkedHashMap<>();
   private final Map<Integer, Fence> fences = new HashMap<>();
-  private final Map<CallerNumber, Stored> answers = new HashMap<>();
-  private final List<Decided> decided = new ArrayList<>();
+  private final Map<RequestId, StoredResponse> responses = new HashMap<>();
+  private final List<DecidedCommit> decidedCommits = new ArrayList<>();
 
   public TxnChecker(World world, SlotOwnership owners, KeyHistory history) {
     this.world = world;
@@ -120,7 +121,7 @@ public final class TxnChecker {
   }
 
   /** Returns the highest ballot that was aborted in this primary slot, or 0 if there is none. */
-  public long highestAborted(int slot) {
+  public long highestAbortedBallot(int slot) {
     return fence(slot).ballot;
   }
 
@@ -130,153 +131,159 @@ public final class TxnChecker {
   }
 
   /** Returns all Commits that have stored a decision, oldest first. */
-  public List<Decided> decided() {
-    return List.copyOf(decided);
+  public List<DecidedCommit> decidedCommits() {
+    return List.copyOf(decidedCommits);
   }
 
   /** Checks a step that a group has applied. */
-  void stepped(AppliedStep step) {
+  void checkStep(AppliedStep step) {
     Command command = step.command();
     switch (step.result().getStatus()) {
-      case STATUS_WRONG_SHARD, STATUS_SLOT_MOVING -> refused(step);
-      case STATUS_SESSION_EXPIRED -> marks.hit(Mark.SESSION_EXPIRED);
-      case STATUS_INVALID -> throw step.breaks("the steps of transactions are valid", "refused");
+      case STATUS_WRONG_SHARD, STATUS_SLOT_MOVING -> checkRejected(step);
+      case STATUS_SESSION_EXPIRED -> marks.hit(CoverageMark.SESSION_EXPIRED);
+      case STATUS_INVALID -> throw step.violation("the steps of transactions are valid", "refused");
       default -> {
         switch (command.getOpCase()) {
-          case PREPARE -> prepared(step, command.getPrepare());
-          case LARGE_STEP -> intents.stepped(step, command.getLargeStep());
-          case COMMIT -> committed(step, command.getCommit());
-          case RESOLVE -> resolved(step, command.getResolve());
-          case FORGET -> command.getForget().getAttemptsList().forEach(it -> forgot(step, it));
-          default -> aborted(step, command.getAbort().getAttempt());
+          case PREPARE -> checkPrepare(step, command.getPrepare());
+          case LARGE_STEP -> intents.checkStep(step, command.getLargeStep());
+          case COMMIT -> checkCommit(step, command.getCommit());
+          case RESOLVE -> checkResolve(step, command.getResolve());
+          case FORGET -> command.getForget().getAttemptsList().forEach(it -> checkForget(step, it));
+          default -> checkAbort(step, command.getAbort().getAttempt());
         }
       }
     }
   }
 
-  private void refused(AppliedStep step) {
+  private void checkRejected(AppliedStep step) {
     if (!step.result().hasLocked()) {
-      marks.hit(step.command().hasResolve() ? Mark.RESOLVE_MET_MOVE : Mark.TXN_STEP_MET_MOVE);
+      marks.hit(
+          step.command().hasResolve()
+              ? CoverageMark.RESOLVE_MET_MOVE
+              : CoverageMark.TXN_STEP_MET_MOVE);
       return;
     }
     Attempt holder = step.result().getLocked().getAttempt();
-    metLock(step.result().getLocked().getKey(), Mark.TXN_MET_LOCK);
-    intents.refused(step);
-    marks.hitIf(holder.equals(step.command().getPrepare().getAttempt()), Mark.PREPARE_MET_OWN_LOCK);
+    checkLockConflict(step.result().getLocked().getKey(), CoverageMark.TXN_MET_LOCK);
+    intents.checkLockConflict(step);
+    marks.hitIf(
+        holder.equals(step.command().getPrepare().getAttempt()), CoverageMark.PREPARE_MET_OWN_LOCK);
   }
 
   /** Checks that a key that a group has reported as locked is also locked in the model. */
-  void metLock(ByteString key, Mark mark) {
+  void checkLockConflict(ByteString key, CoverageMark mark) {
     marks.hit(mark);
-    marks.hitIf(intents.mayLock(key), Mark.WRITE_MET_INTENT);
-    if (!lockedKeys.containsKey(key) && !intents.mayLock(key)) {
-      throw new Violation(APPLIED, key.toStringUtf8() + " is still locked after its Resolve");
+    marks.hitIf(intents.mayBeLocked(key), CoverageMark.WRITE_MET_INTENT);
+    if (!lockedKeys.containsKey(key) && !intents.mayBeLocked(key)) {
+      throw new Violation(APPLIED_RULE, key.toStringUtf8() + " is still locked after its Resolve");
     }
   }
 
   /** Checks that a non-transactional write did not execute on a locked key. */
-  void written(int group, long index, ByteString key) {
-    intents.requireFree(key);
+  void checkWrite(int group, long index, ByteString key) {
+    intents.requireUnlocked(key);
     if (lockedKeys.containsKey(key)) {
       throw new Violation(
-          UNCHANGED, "g%d at %d writes %s".formatted(group, index, key.toStringUtf8()));
+          UNCHANGED_RULE, "g%d at %d writes %s".formatted(group, index, key.toStringUtf8()));
     }
   }
 
   /** Checks a large transaction's read that was served from the newest state of its group. */
-  void readByOwner(Query query, QueryResult answer) {
-    intents.read(query.getSnapshot(), answer);
+  void checkLargeTxnRead(Query query, QueryResult response) {
+    intents.checkRead(query.getSnapshot(), response);
   }
 
   /** Checks a Get that was served from the newest state of the key's group. */
-  void read(Query query, QueryResult answer) {
+  void checkRead(Query query, QueryResult response) {
     Lock lock = lockedKeys.get(query.getGet().getKey());
     if (lock == null || query.getIgnoresLocks()) {
       return;
     }
     for (KeyEffect key : lock.keys) {
       if (key.key().equals(query.getGet().getKey())) {
-        if (key.existed() && answer.getStatus() == Status.STATUS_NOT_FOUND) {
-          throw new Violation(UNCHANGED, key.key().toStringUtf8() + " has expired under its lock");
+        if (key.existed() && response.getStatus() == Status.STATUS_NOT_FOUND) {
+          throw new Violation(
+              UNCHANGED_RULE, key.key().toStringUtf8() + " has expired under its lock");
         }
         marks.hitIf(
-            key.change() != null && answer.getStatus() == Status.STATUS_OK,
-            Mark.READ_PASSED_LATER_LOCK);
+            key.change() != null && response.getStatus() == Status.STATUS_OK,
+            CoverageMark.READ_PASSED_LATER_LOCK);
       }
     }
   }
 
   private void requireServed(AppliedStep step, int slot) {
-    owners.answered(step.group(), step.index(), slot, Status.STATUS_OK);
+    owners.checkResponse(step.group(), step.index(), slot, Status.STATUS_OK);
   }
 
-  private List<KeyEffect> evaluated(AppliedStep step, Part part, List<CommandResult> results) {
-    List<KeyEffect> keys = PartWrites.of(part, results);
+  private List<KeyEffect> checkOperations(
+      AppliedStep step, Part part, List<CommandResult> results) {
+    List<KeyEffect> keys = KeyEffects.of(part, results);
     for (KeyEffect key : keys) {
       requireServed(step, key.slot());
-      intents.requireFree(key.key());
+      intents.requireUnlocked(key.key());
       if (lockedKeys.containsKey(key.key())) {
-        throw step.breaks(UNCHANGED, key.key().toStringUtf8() + " is locked");
+        throw step.violation(UNCHANGED_RULE, key.key().toStringUtf8() + " is locked");
       }
     }
     return keys;
   }
 
-  private void prepared(AppliedStep step, Prepare prepare) {
+  private void checkPrepare(AppliedStep step, Prepare prepare) {
     if (step.result().getStatus() != Status.STATUS_OK) {
       return;
     }
-    List<KeyEffect> keys = evaluated(step, prepare.getPart(), step.result().getResultsList());
-    for (SlotLock taken : step.result().getLocksList()) {
-      Place place = new Place(new AttemptId(prepare.getAttempt()), taken.getSlot());
-      List<KeyEffect> inSlot = keys.stream().filter(key -> key.slot() == place.slot).toList();
-      Lock lock = new Lock(step.group(), place, taken.getNumber(), inSlot);
-      locks.put(place, lock);
+    List<KeyEffect> keys = checkOperations(step, prepare.getPart(), step.result().getResultsList());
+    for (SlotLock acquired : step.result().getLocksList()) {
+      LockId lockId = new LockId(new AttemptId(prepare.getAttempt()), acquired.getSlot());
+      List<KeyEffect> inSlot = keys.stream().filter(key -> key.slot() == lockId.slot).toList();
+      Lock lock = new Lock(step.group(), lockId, acquired.getNumber(), inSlot);
+      locks.put(lockId, lock);
       inSlot.forEach(key -> lockedKeys.put(key.key(), lock));
-      owners.written(step.group(), place.slot, lock.number);
-      marks.hitIf(released.contains(place), Mark.LATE_PREPARE_LOCKED_AGAIN);
+      owners.recordRevision(step.group(), lockId.slot, lock.number);
+      marks.hitIf(released.contains(lockId), CoverageMark.LATE_PREPARE_LOCKED_AGAIN);
     }
   }
 
-  private void committed(AppliedStep step, Commit commit) {
-    int anchor = commit.getAttempt().getAnchorSlot();
-    requireServed(step, anchor);
+  private void checkCommit(AppliedStep step, Commit commit) {
+    int primarySlot = commit.getAttempt().getAnchorSlot();
+    requireServed(step, primarySlot);
     if (step.result().getStatus() == Status.STATUS_FENCED && commit.getLarge()) {
-      intents.commitRefused(step, commit);
+      intents.checkRejectedCommit(step, commit);
     } else if (step.result().getStatus() == Status.STATUS_FENCED) {
-      Fence fence = fence(anchor);
+      Fence fence = fence(primarySlot);
       if (step.result().getFence() < fence.ballot) {
-        throw step.breaks(FENCES, "it was at " + fence.ballot);
+        throw step.violation(FENCE_RULE, "it was at " + fence.ballot);
       }
-      marks.hitIf(commit.getKeep() != Keep.KEEP_NOTHING, Mark.COMMIT_FENCED);
-      marks.hitIf(fence.group != step.group(), Mark.FENCE_MOVED);
+      marks.hitIf(commit.getKeep() != Keep.KEEP_NOTHING, CoverageMark.COMMIT_FENCED);
+      marks.hitIf(fence.group != step.group(), CoverageMark.FENCE_MOVED);
     } else if (commit.getKeep() == Keep.KEEP_NOTHING) {
       if (commit.getLocksCount() > 0) {
         requireAboveFence(step, commit.getAttempt());
-        marks.hit(Mark.SNAPSHOT_TOOK_LOCKS);
+        marks.hit(CoverageMark.SNAPSHOT_TOOK_LOCKS);
       }
-    } else if (isFirstAnswer(step, commit)) {
-      marks.hitIf(commit.hasFailure(), Mark.FAILURE_OF_PREPARE_STORED);
+    } else if (isFirstResponse(step, commit)) {
+      marks.hitIf(commit.hasFailure(), CoverageMark.FAILURE_OF_PREPARE_STORED);
       if (!step.result().hasFailedOp()) {
-        evaluated(step, commit.getPart(), ownResults(commit, step.result()))
-            .forEach(key -> changed(step, key));
-        marks.hitIf(commit.getLocksCount() == 0, Mark.TXN_IN_ONE_GROUP);
+        checkOperations(step, commit.getPart(), primaryGroupResults(commit, step.result()))
+            .forEach(key -> recordChange(step, key));
+        marks.hitIf(commit.getLocksCount() == 0, CoverageMark.TXN_IN_ONE_GROUP);
         if (commit.getLocksCount() > 0) {
           decide(step, commit);
         }
       }
     }
     if (step.result().getStatus() != Status.STATUS_FENCED) {
-      requireDecisionInAnswer(step, commit.getAttempt());
+      requireDecisionInResponse(step, commit.getAttempt());
     }
   }
 
-  private static List<CommandResult> ownResults(Commit commit, CommandResult answer) {
+  private static List<CommandResult> primaryGroupResults(Commit commit, CommandResult response) {
     Part part = commit.getPart();
     return commit.getKeep() != Keep.KEEP_RESULTS || part.getPositionsCount() == 0
-        ? answer.getResultsList()
+        ? response.getResultsList()
         : IntStream.range(0, part.getOpsCount())
-            .mapToObj(i -> answer.getResults(part.getPositions(i)))
+            .mapToObj(i -> response.getResults(part.getPositions(i)))
             .toList();
   }
 
@@ -285,107 +292,109 @@ public final class TxnChecker {
    * first. The request id excludes the slot, so this also detects a transaction that uses two
    * primary slots.
    */
-  private boolean isFirstAnswer(AppliedStep step, Commit commit) {
+  private boolean isFirstResponse(AppliedStep step, Commit commit) {
     Command command = step.command();
-    CommandResult.Builder answer = step.result().toBuilder().clearLocks();
+    CommandResult.Builder response = step.result().toBuilder().clearLocks();
     if (commit.getKeep() == Keep.KEEP_OUTCOME) {
-      answer.clearResults().clearResultsOmitted();
+      response.clearResults().clearResultsOmitted();
     }
-    Stored now = new Stored(new AttemptId(commit.getAttempt()), answer.build());
-    Stored first =
-        answers.putIfAbsent(
-            new CallerNumber(command.getClientIdHigh(), command.getClientIdLow(), command.getSeq()),
-            now);
+    StoredResponse current =
+        new StoredResponse(new AttemptId(commit.getAttempt()), response.build());
+    StoredResponse first =
+        responses.putIfAbsent(
+            new RequestId(command.getClientIdHigh(), command.getClientIdLow(), command.getSeq()),
+            current);
     if (first == null) {
       return true;
     }
     boolean ranAgain = commit.getKeep() == Keep.KEEP_OUTCOME && step.result().getResultsCount() > 0;
-    if (ranAgain || !first.answer.equals(now.answer)) {
-      throw step.breaks(ONE_ANSWER, "the first was {" + oneLine(first.answer) + "}");
+    if (ranAgain || !first.response.equals(current.response)) {
+      throw step.violation(ONE_RESPONSE_RULE, "the first was {" + oneLine(first.response) + "}");
     }
     marks.hit(
-        first.attempt.equals(now.attempt)
-            ? Mark.COMMIT_ANSWERED_FROM_SESSION
-            : Mark.ANSWER_OF_ANOTHER_ATTEMPT);
+        first.attempt.equals(current.attempt)
+            ? CoverageMark.COMMIT_ANSWERED_FROM_SESSION
+            : CoverageMark.ANSWER_OF_ANOTHER_ATTEMPT);
     return false;
   }
 
   private void requireAboveFence(AppliedStep step, Attempt attempt) {
     long fence = fence(attempt.getAnchorSlot()).ballot;
     if (attempt.getBallot() <= fence) {
-      throw step.breaks(FENCES, "an Abort has raised it to " + fence);
+      throw step.violation(FENCE_RULE, "an Abort has raised it to " + fence);
     }
   }
 
   private void decide(AppliedStep step, Commit commit) {
     Attempt attempt = commit.getAttempt();
     if (commit.getLarge()) {
-      intents.committed(step, commit);
+      intents.checkCommit(step, commit);
     } else {
       decideLocks(step, commit);
     }
     decisions.put(
         new AttemptId(attempt), new Decision(step.group(), attempt, commit.getLocksList()));
-    decided.add(new Decided(world.timeline().nowNanos(), step.command()));
-    marks.hit(Mark.TXN_DECIDED);
+    decidedCommits.add(new DecidedCommit(world.timeline().nowNanos(), step.command()));
+    marks.hit(CoverageMark.TXN_DECIDED);
   }
 
   private void decideLocks(AppliedStep step, Commit commit) {
     Attempt attempt = commit.getAttempt();
     requireAboveFence(step, attempt);
     for (SlotLock listed : commit.getLocksList()) {
-      Lock lock = locks.get(new Place(new AttemptId(attempt), listed.getSlot()));
+      Lock lock = locks.get(new LockId(new AttemptId(attempt), listed.getSlot()));
       if (lock == null || lock.number != listed.getNumber()) {
-        throw step.breaks(APPLIED, "the lock in slot " + listed.getSlot() + " is gone");
+        throw step.violation(APPLIED_RULE, "the lock in slot " + listed.getSlot() + " is gone");
       }
       for (KeyEffect key : lock.keys) {
         if (key.change() != null) {
-          history.decided(key.change());
+          history.addCommitted(key.change());
         }
       }
     }
   }
 
-  private void changed(AppliedStep step, KeyEffect key) {
+  private void recordChange(AppliedStep step, KeyEffect key) {
     Event change = key.change();
     if (change != null) {
-      history.add(step.group(), PartWrites.at(step.index(), change), false);
+      history.add(step.group(), KeyEffects.withRevision(step.index(), change), false);
     }
   }
 
-  private void resolved(AppliedStep step, Resolve resolve) {
-    intents.resolved(step, resolve);
+  private void checkResolve(AppliedStep step, Resolve resolve) {
+    intents.checkResolve(step, resolve);
     AttemptId attempt = new AttemptId(resolve.getAttempt());
-    for (SlotLock named : resolve.getLocksList()) {
-      requireServed(step, named.getSlot());
-      Lock lock = locks.remove(new Place(attempt, named.getSlot()));
+    for (SlotLock slotLock : resolve.getLocksList()) {
+      requireServed(step, slotLock.getSlot());
+      Lock lock = locks.remove(new LockId(attempt, slotLock.getSlot()));
       if (lock == null) {
         continue;
       }
-      boolean applies = lock.number == named.getNumber();
+      boolean applies = lock.number == slotLock.getNumber();
       if (applies != isListed(lock)) {
-        throw step.breaks(APPLIED, applies ? "none lists it" : "a listed one is dropped");
+        throw step.violation(APPLIED_RULE, applies ? "none lists it" : "a listed one is dropped");
       }
-      released.add(lock.place);
+      released.add(lock.lockId);
       for (KeyEffect key : lock.keys) {
         lockedKeys.remove(key.key());
         if (applies) {
-          changed(step, key);
+          recordChange(step, key);
         }
       }
-      marks.hitIf(!applies && named.getNumber() != 0, Mark.LOCK_OF_ANOTHER_NUMBER_DROPPED);
-      marks.hitIf(applies && lock.group != step.group(), Mark.LOCK_MOVED);
+      marks.hitIf(
+          !applies && slotLock.getNumber() != 0, CoverageMark.LOCK_OF_ANOTHER_NUMBER_DROPPED);
+      marks.hitIf(applies && lock.group != step.group(), CoverageMark.LOCK_MOVED);
     }
   }
 
   private boolean isListed(Lock lock) {
-    Decision decision = decisions.get(lock.place.attempt);
+    Decision decision = decisions.get(lock.lockId.attempt);
     return decision != null
         && decision.locks.stream()
-            .anyMatch(it -> it.getSlot() == lock.place.slot && it.getNumber() == lock.number);
+            .anyMatch(it -> it.getSlot() == lock.lockId.slot && it.getNumber() == lock.number);
   }
 
-  private void forgot(AppliedStep step, Attempt attempt) {
+  private void checkForget(AppliedStep step, Attempt attempt) {
     requireServed(step, attempt.getAnchorSlot());
     AttemptId id = new AttemptId(attempt);
     Decision decision = decisions.get(id);
@@ -393,29 +402,30 @@ public final class TxnChecker {
       return;
     }
     for (SlotLock listed : decision.locks) {
-      Lock lock = locks.get(new Place(id, listed.getSlot()));
+      Lock lock = locks.get(new LockId(id, listed.getSlot()));
       if ((lock != null && isListed(lock)) || intents.needsDecision(attempt, listed.getSlot())) {
-        throw step.breaks(APPLIED, "slot " + listed.getSlot() + " still needs the decision");
+        throw step.violation(
+            APPLIED_RULE, "slot " + listed.getSlot() + " still needs the decision");
       }
     }
     decisions.remove(id);
-    marks.hitIf(decision.group != step.group(), Mark.DECISION_MOVED);
+    marks.hitIf(decision.group != step.group(), CoverageMark.DECISION_MOVED);
   }
 
-  private void aborted(AppliedStep step, Attempt attempt) {
-    int anchor = attempt.getAnchorSlot();
-    requireServed(step, anchor);
-    requireDecisionInAnswer(step, attempt);
+  private void checkAbort(AppliedStep step, Attempt attempt) {
+    int primarySlot = attempt.getAnchorSlot();
+    requireServed(step, primarySlot);
+    requireDecisionInResponse(step, attempt);
     boolean hasDecision = step.result().getLocksCount() > 0;
     if (!hasDecision) {
-      intents.aborted(step, attempt);
+      intents.checkAbort(step, attempt);
     }
     if (step.result().getStatus() == Status.STATUS_IN_PROGRESS) {
       return;
     }
-    marks.hit(hasDecision ? Mark.ABORT_FOUND_DECISION : Mark.ATTEMPT_ABORTED);
-    if (!hasDecision && attempt.getBallot() > fence(anchor).ballot) {
-      fences.put(anchor, new Fence(step.group(), attempt.getBallot()));
+    marks.hit(hasDecision ? CoverageMark.ABORT_FOUND_DECISION : CoverageMark.ATTEMPT_ABORTED);
+    if (!hasDecision && attempt.getBallot() > fence(primarySlot).ballot) {
+      fences.put(primarySlot, new Fence(step.group(), attempt.getBallot()));
     }
   }
 
@@ -423,12 +433,12 @@ public final class TxnChecker {
     return fences.getOrDefault(slot, new Fence(0, 0));
   }
 
-  private void requireDecisionInAnswer(AppliedStep step, Attempt attempt) {
+  private void requireDecisionInResponse(AppliedStep step, Attempt attempt) {
     Decision decision = decisions.get(new AttemptId(attempt));
     List<SlotLock> listed = decision == null ? List.of() : decision.locks;
     if (listed.size() != step.result().getLocksCount()
         || !listed.containsAll(step.result().getLocksList())) {
-      throw step.breaks(ONE_ANSWER, "its decision lists " + listed.size() + " locks");
+      throw step.violation(ONE_RESPONSE_RULE, "its decision lists " + listed.size() + " locks");
     }
   }
 }

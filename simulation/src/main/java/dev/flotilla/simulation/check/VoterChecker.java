@@ -19,11 +19,11 @@ public final class VoterChecker {
    * A group's last committed membership, with the commit index and time at which it was last
    * observed.
    */
-  private record Seen(Membership membership, long index, long atNanos) {}
+  private record Observation(Membership membership, long index, long atNanos) {}
 
   private final World world;
   private final NodeConditions conditions;
-  private final Map<Integer, Seen> seen = new TreeMap<>();
+  private final Map<Integer, Observation> observations = new TreeMap<>();
 
   /** A lower bound on the time of each group's most recent voter replacement. */
   private final Map<Integer, Long> replacedAfterNanos = new TreeMap<>();
@@ -37,20 +37,21 @@ public final class VoterChecker {
   public void check() {
     for (int group : List.copyOf(world.groups())) {
       CoreStatus leader = world.leaderStatus(group);
-      Seen before = seen.get(group);
+      Observation before = observations.get(group);
       if (leader == null
           || !leader.membershipSettled()
           || (before != null && leader.commitIndex() < before.index)) {
         continue;
       }
-      Membership now = leader.membership();
-      seen.put(group, new Seen(now, leader.commitIndex(), world.timeline().nowNanos()));
-      if (before != null && !before.membership.voters().equals(now.voters())) {
-        checkChange(group, before, now);
+      Membership current = leader.membership();
+      observations.put(
+          group, new Observation(current, leader.commitIndex(), world.timeline().nowNanos()));
+      if (before != null && !before.membership.voters().equals(current.voters())) {
+        checkChange(group, before, current);
       }
       for (int node : List.copyOf(world.hostsOf(group))) {
-        if (world.host(node).isGone() && !now.contains(node)) {
-          world.dismiss(node, group);
+        if (world.host(node).isDestroyed() && !current.contains(node)) {
+          world.removeReplica(node, group);
         }
       }
     }
@@ -60,26 +61,26 @@ public final class VoterChecker {
    * Checks one membership change. A voter that is temporarily a learner after losing its disk does
    * not count as removed.
    */
-  private void checkChange(int group, Seen before, Membership now) {
-    List<Integer> left =
-        before.membership.voters().stream().filter(node -> !now.contains(node)).toList();
-    List<Integer> came =
-        now.voters().stream().filter(node -> !before.membership.isVoter(node)).toList();
-    if (!left.isEmpty()) {
+  private void checkChange(int group, Observation before, Membership current) {
+    List<Integer> removed =
+        before.membership.voters().stream().filter(node -> !current.contains(node)).toList();
+    List<Integer> added =
+        current.voters().stream().filter(node -> !before.membership.isVoter(node)).toList();
+    if (!removed.isEmpty()) {
       replacedAfterNanos.put(group, before.atNanos);
     }
-    long liveLeft = left.stream().filter(node -> world.host(node).isUp()).count();
-    long liveCame = came.stream().filter(node -> !wasDownSince(node, before.atNanos)).count();
-    if (came.size() < left.size() || liveCame < liveLeft) {
+    long liveRemoved = removed.stream().filter(node -> world.host(node).isUp()).count();
+    long liveAdded = added.stream().filter(node -> !wasDownSince(node, before.atNanos)).count();
+    if (added.size() < removed.size() || liveAdded < liveRemoved) {
       throw new Violation(
           "no step lowers the number of live voters",
-          "g%d went from %s to %s".formatted(group, before.membership, now));
+          "g%d went from %s to %s".formatted(group, before.membership, current));
     }
   }
 
   private boolean wasDownSince(int node, long sinceNanos) {
-    return conditions.isKnown(node, NodeCondition.DOWN, sinceNanos)
-        && conditions.isKnown(node, NodeCondition.DOWN, world.timeline().nowNanos());
+    return conditions.mustBeDetected(node, NodeCondition.DOWN, sinceNanos)
+        && conditions.mustBeDetected(node, NodeCondition.DOWN, world.timeline().nowNanos());
   }
 
   /**

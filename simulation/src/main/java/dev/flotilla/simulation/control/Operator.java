@@ -7,17 +7,17 @@ import dev.flotilla.control.operations.ChangeOptions;
 import dev.flotilla.control.operations.ClusterOperations;
 import dev.flotilla.control.operations.NewGroup;
 import dev.flotilla.control.operations.RefusedChange;
-import dev.flotilla.control.quota.QuotaSurvey;
+import dev.flotilla.control.quota.QuotaUsageCollector;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateStore;
 import dev.flotilla.proto.control.v1.GroupSpec;
 import dev.flotilla.proto.control.v1.GroupState;
 import dev.flotilla.proto.control.v1.NodeSpec;
 import dev.flotilla.proto.kv.v1.Quota;
-import dev.flotilla.simulation.check.MetaChecker;
+import dev.flotilla.simulation.check.MetadataChecker;
 import dev.flotilla.simulation.check.PlacementLimits;
+import dev.flotilla.simulation.world.CoverageMark;
 import dev.flotilla.simulation.world.Host;
-import dev.flotilla.simulation.world.Mark;
 import dev.flotilla.simulation.world.RouterProcess;
 import dev.flotilla.simulation.world.Topology;
 import dev.flotilla.simulation.world.Violation;
@@ -42,38 +42,39 @@ public final class Operator {
   private static final int MAX_WEIGHT = 3;
   private static final int MAX_ADDED_GROUPS = 4;
   private static final int REPLICAS = 3;
-  private static final long LOOK_AGAIN_MILLIS = 300;
+  private static final long POLL_MILLIS = 300;
 
   /** The placement settings that faults change temporarily. */
   private static final List<String> TEMPORARY_SETTINGS =
       List.of("paused", "max-replicas", "min-uneven-bytes", "cooldown");
 
-  private record Order(RouterProcess process, CompletableFuture<?> done) {}
+  private record AdminRequest(RouterProcess process, CompletableFuture<?> done) {}
 
   private final World world;
-  private final MetaChecker meta;
+  private final MetadataChecker metaChecker;
   private final Function<RouterProcess, NodeCalls> calls;
-  private final List<Order> orders = new ArrayList<>();
-  private int added;
+  private final List<AdminRequest> requests = new ArrayList<>();
+  private int addedGroups;
 
   /**
    * The id of the drained node, or 0 if there is none yet. Only one node is ever drained, so that
    * enough nodes remain for its replicas.
    */
-  private int drained;
+  private int drainedNode;
 
-  Operator(World world, MetaChecker meta, Function<RouterProcess, NodeCalls> calls) {
+  Operator(World world, MetadataChecker metaChecker, Function<RouterProcess, NodeCalls> calls) {
     this.calls = calls;
     this.world = world;
-    this.meta = meta;
+    this.metaChecker = metaChecker;
   }
 
   boolean isBusy() {
-    return orders.stream().anyMatch(order -> !order.done().isDone() && !order.process().hasEnded());
+    return requests.stream()
+        .anyMatch(request -> !request.done().isDone() && !request.process().hasEnded());
   }
 
   /** Returns whether no request is in flight and no group is waiting for its first election. */
-  public boolean isAtRest() {
+  public boolean isSettled() {
     return !isBusy()
         && groups().noneMatch(spec -> spec.getState() == GroupState.GROUP_STATE_FOUNDING);
   }
@@ -82,11 +83,11 @@ public final class Operator {
    * Adds a group of the sharded store. If the selector is odd and a group is draining, cancels that
    * group's removal instead.
    */
-  public void addGroup(int number) {
+  public void addGroup(int selector) {
     Optional<GroupSpec> draining =
         groups().filter(spec -> spec.getState() == GroupState.GROUP_STATE_DRAINING).findFirst();
-    if (number % 2 == 1 && draining.isPresent()) {
-      order(operations ->
+    if (selector % 2 == 1 && draining.isPresent()) {
+      submit(operations ->
           operations.addGroup(NewGroup.named(draining.get().getName()), ChangeOptions.DEFAULT));
     } else {
       add("kv");
@@ -99,65 +100,66 @@ public final class Operator {
   }
 
   private void add(String kind) {
-    if (added < MAX_ADDED_GROUPS) {
-      NewGroup group = new NewGroup("g" + (10 + ++added), kind, 0, List.of());
-      order(operations -> operations.addGroup(group, ChangeOptions.DEFAULT));
+    if (addedGroups < MAX_ADDED_GROUPS) {
+      NewGroup group = new NewGroup("g" + (10 + ++addedGroups), kind, 0, List.of());
+      submit(operations -> operations.addGroup(group, ChangeOptions.DEFAULT));
     }
   }
 
   /** Removes a group. Selector 0 picks the newest. */
-  public void removeGroup(int number) {
-    pick(groups(), number)
-        .ifPresent(
-            name -> order(operations -> operations.removeGroup(name, true, ChangeOptions.DEFAULT)));
+  public void removeGroup(int selector) {
+    pick(groups(), selector)
+        .ifPresent(name ->
+            submit(operations -> operations.removeGroup(name, true, ChangeOptions.DEFAULT)));
   }
 
-  public void weighGroup(int number) {
-    pick(groups().filter(spec -> spec.getWeight() > 0), number / MAX_WEIGHT)
+  public void changeGroupWeight(int selector) {
+    pick(groups().filter(spec -> spec.getWeight() > 0), selector / MAX_WEIGHT)
         .ifPresent(name ->
-            order(operations ->
-                operations.setWeight(name, 1 + number % MAX_WEIGHT, ChangeOptions.DEFAULT)));
+            submit(operations ->
+                operations.setWeight(name, 1 + selector % MAX_WEIGHT, ChangeOptions.DEFAULT)));
   }
 
   public void drainNode(int node) {
     long started = world.hosts().stream().filter(host -> host.startCount() > 0).count();
-    long gone = world.hosts().stream().filter(Host::isGone).count();
+    long lost = world.hosts().stream().filter(Host::isDestroyed).count();
     // The remaining nodes must be able to host every group, and at most a third of them may be
     // permanently lost.
-    if (started - gone > REPLICAS && 3 * gone < started) {
-      drained = drained == 0 ? node : drained;
-      order(operations -> operations.removeNode("n" + drained, ChangeOptions.DEFAULT));
+    if (started - lost > REPLICAS && 3 * lost < started) {
+      drainedNode = drainedNode == 0 ? node : drainedNode;
+      submit(operations -> operations.removeNode("n" + drainedNode, ChangeOptions.DEFAULT));
     }
   }
 
   public void resumeNode() {
-    resumeNode(drained);
+    resumeNode(drainedNode);
   }
 
   public boolean hasDrained() {
-    return drained != 0;
+    return drainedNode != 0;
   }
 
   public void pauseNode(int node) {
-    order(operations -> operations.pauseNode("n" + node, ChangeOptions.DEFAULT));
+    submit(operations -> operations.pauseNode("n" + node, ChangeOptions.DEFAULT));
   }
 
   /** Cancels a node's maintenance pause or drain. */
   public void resumeNode(int node) {
-    order(operations -> operations.resumeNode("n" + node, ChangeOptions.DEFAULT));
+    submit(operations -> operations.resumeNode("n" + node, ChangeOptions.DEFAULT));
   }
 
   public void set(String key, String value) {
-    order(operations ->
+    submit(operations ->
         operations.setPlacement(Map.of(key, value), false).thenApply(_ -> key + "=" + value));
   }
 
   /** Sets a quota, or removes it if its byte limit is 0. */
   public void changeQuota(Quota quota) {
     RouterProcess process = world.balancers().getFirst().process();
-    QuotaSurvey survey =
-        new QuotaSurvey(new RouterGroupCalls(process.router()), process.environment().ticker());
-    order(operations ->
+    QuotaUsageCollector survey =
+        new QuotaUsageCollector(
+            new RouterGroupCalls(process.router()), process.environment().ticker());
+    submit(operations ->
         quota.getBytes() == 0
             ? operations.removeQuota(quota.getPrefix(), false, survey)
             : operations.setQuota(quota, false, survey));
@@ -165,10 +167,10 @@ public final class Operator {
 
   /** Restores a placement setting to the simulator's default. */
   public void reset(String key) {
-    set(key, usual(key));
+    set(key, defaultValue(key));
   }
 
-  private static String usual(String key) {
+  private static String defaultValue(String key) {
     return Objects.requireNonNull(PlacementLimits.PLACEMENT.all().get(key));
   }
 
@@ -176,17 +178,17 @@ public final class Operator {
    * Periodically undoes the pauses and limits that block automatic replica placement. Once is not
    * enough, because a request may fail or take effect late.
    */
-  void releasePlanner() {
-    ClusterState state = meta.state();
+  void unblockPlacement() {
+    ClusterState state = metaChecker.state();
     if (state != null && !isBusy()) {
       state.nodes().values().stream()
           .filter(NodeSpec::getPaused)
           .forEach(node -> resumeNode(node.getId()));
       TEMPORARY_SETTINGS.stream()
-          .filter(key -> !PlacementLimits.setting(state, key).equals(usual(key)))
+          .filter(key -> !PlacementLimits.setting(state, key).equals(defaultValue(key)))
           .forEach(this::reset);
     }
-    world.afterMillis(LOOK_AGAIN_MILLIS, this::releasePlanner);
+    world.afterMillis(POLL_MILLIS, this::unblockPlacement);
   }
 
   /**
@@ -194,31 +196,32 @@ public final class Operator {
    * group, which the workload needs.
    */
   private Stream<GroupSpec> groups() {
-    return Optional.ofNullable(meta.state()).stream()
+    return Optional.ofNullable(metaChecker.state()).stream()
         .flatMap(state -> state.specs().values().stream())
         .filter(spec -> spec.getId() != Topology.KEYSPACE && spec.getId() != Topology.META)
-        .filter(spec -> !meta.isRemoved(spec.getId()));
+        .filter(spec -> !metaChecker.isRemoved(spec.getId()));
   }
 
-  private static Optional<String> pick(Stream<GroupSpec> groups, int number) {
+  private static Optional<String> pick(Stream<GroupSpec> groups, int selector) {
     List<String> names = groups.map(GroupSpec::getName).toList().reversed();
-    return names.isEmpty() ? Optional.empty() : Optional.of(names.get(number % names.size()));
+    return names.isEmpty() ? Optional.empty() : Optional.of(names.get(selector % names.size()));
   }
 
-  private void order(Function<ClusterOperations, CompletableFuture<?>> change) {
+  private void submit(Function<ClusterOperations, CompletableFuture<?>> change) {
     RouterProcess process = world.balancers().getFirst().process();
     ClusterOperations operations =
         new ClusterOperations(
-            StateStore.in(process.meta()),
+            StateStore.backedBy(process.metaStore()),
             calls.apply(process),
             () -> world.timeline().nowNanos() / 1_000_000);
-    orders.add(new Order(process, change.apply(operations).whenComplete(this::answered)));
+    requests.add(
+        new AdminRequest(process, change.apply(operations).whenComplete(this::onResponse)));
   }
 
-  private void answered(@Nullable Object result, @Nullable Throwable failure) {
+  private void onResponse(@Nullable Object result, @Nullable Throwable failure) {
     Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
     world.trace().note(0, String.valueOf(result != null ? result : cause));
-    world.marks().hitIf(cause instanceof RefusedChange, Mark.CHANGE_REFUSED);
+    world.marks().hitIf(cause instanceof RefusedChange, CoverageMark.CHANGE_REFUSED);
     if (cause != null && !(cause instanceof RefusedChange || cause instanceof MetaException)) {
       world.report(new Violation("a change is made or refused", cause.toString(), cause));
     }

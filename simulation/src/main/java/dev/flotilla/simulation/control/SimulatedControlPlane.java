@@ -3,7 +3,7 @@ package dev.flotilla.simulation.control;
 import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.control.move.MoveSettings;
 import dev.flotilla.control.state.ClusterState;
-import dev.flotilla.control.state.Genesis;
+import dev.flotilla.control.state.InitialClusterState;
 import dev.flotilla.proto.control.v1.GroupSpec;
 import dev.flotilla.proto.control.v1.GroupState;
 import dev.flotilla.proto.control.v1.Move;
@@ -15,7 +15,7 @@ import dev.flotilla.proto.kv.v1.MoveStatus;
 import dev.flotilla.proto.kv.v1.Settings;
 import dev.flotilla.proto.kv.v1.Survey;
 import dev.flotilla.raft.fsm.StateMachine;
-import dev.flotilla.simulation.check.MetaChecker;
+import dev.flotilla.simulation.check.MetadataChecker;
 import dev.flotilla.simulation.world.Host;
 import dev.flotilla.simulation.world.Protobufs;
 import dev.flotilla.simulation.world.RouterProcess;
@@ -41,9 +41,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SimulatedControlPlane {
   private final World world;
-  private final MetaChecker meta;
-  private final Genesis genesis;
-  private final StepInterceptor steps;
+  private final MetadataChecker metaChecker;
+  private final InitialClusterState initialState;
+  private final StepInterceptor stepInterceptor;
   private final Operator operator;
   private final @Nullable SimulatedPlacement placement;
   private final Map<Integer, SimulatedNodeControl> nodes = new TreeMap<>();
@@ -60,21 +60,24 @@ public final class SimulatedControlPlane {
    *     makes changes
    */
   public SimulatedControlPlane(
-      World world, MetaChecker meta, Settings settings, @Nullable SimulatedPlacement placement) {
+      World world,
+      MetadataChecker metaChecker,
+      Settings settings,
+      @Nullable SimulatedPlacement placement) {
     this.placement = placement;
     this.world = world;
-    this.meta = meta;
+    this.metaChecker = metaChecker;
     Topology topology = world.topology();
-    this.genesis =
-        new Genesis(
+    this.initialState =
+        new InitialClusterState(
             topology.layout(),
             topology.ring(),
             settings,
             IntStream.rangeClosed(1, topology.firstNodes()).mapToObj(this::node).toList());
     this.moveSettings = moveSettings(world.randomStream(21_001, 0));
-    this.steps = new StepInterceptor(world, meta);
-    this.operator = new Operator(world, meta, this::calls);
-    world.onStart(this::started);
+    this.stepInterceptor = new StepInterceptor(world, metaChecker);
+    this.operator = new Operator(world, metaChecker, this::calls);
+    world.onStart(this::onNodeStarted);
   }
 
   /**
@@ -97,19 +100,19 @@ public final class SimulatedControlPlane {
   /**
    * Makes moves large and barely throttled, so that they finish while the clients are still active.
    */
-  public void hurryMoves() {
-    MoveSettings usual = MoveSettings.DEFAULT;
+  public void speedUpMoves() {
+    MoveSettings defaults = MoveSettings.DEFAULT;
     moveSettings =
         new MoveSettings(
             8_192,
-            usual.maxBytes(),
+            defaults.maxBytes(),
             moveSettings.parallelMoves(),
             moveSettings.pageBytes(),
-            usual.backlogBytes(),
-            usual.trimRecords(),
-            usual.maxBytes(),
+            defaults.backlogBytes(),
+            defaults.trimRecords(),
+            defaults.maxBytes(),
             90,
-            usual.freezeLimit());
+            defaults.freezeLimit());
   }
 
   NodeSpec node(int id) {
@@ -121,17 +124,17 @@ public final class SimulatedControlPlane {
         .build();
   }
 
-  private void started(Host host) {
+  private void onNodeStarted(Host host) {
     SimulatedNodeControl before = nodes.get(host.id());
     SimulatedNodeControl node =
         new SimulatedNodeControl(
-            this, world, host, before == null ? genesis.layout() : before.layout());
+            this, world, host, before == null ? initialState.layout() : before.layout());
     nodes.put(host.id(), node);
     node.start();
   }
 
-  Genesis genesis() {
-    return genesis;
+  InitialClusterState initialState() {
+    return initialState;
   }
 
   MoveSettings moveSettings() {
@@ -153,12 +156,12 @@ public final class SimulatedControlPlane {
    * placement.
    */
   public void heal() {
-    steps.heal();
+    stepInterceptor.heal();
     stopExtraDrivers();
-    stopHastyResolvers();
+    stopAggressiveResolvers();
     if (placement != null) {
-      placement.healed();
-      operator.releasePlanner();
+      placement.onFaultsEnded();
+      operator.unblockPlacement();
     }
   }
 
@@ -170,8 +173,8 @@ public final class SimulatedControlPlane {
     return Optional.ofNullable(nodes.get(node)).flatMap(SimulatedNodeControl::state);
   }
 
-  public StepInterceptor steps() {
-    return steps;
+  public StepInterceptor stepInterceptor() {
+    return stepInterceptor;
   }
 
   public Operator operator() {
@@ -191,78 +194,78 @@ public final class SimulatedControlPlane {
    * Starts a second lock resolver in each node process, which aborts transactions whose locks are
    * older than the given timeout.
    */
-  public void startHastyResolvers(int patienceMillis) {
-    nodes.values().forEach(node -> node.startHastyResolver(patienceMillis));
+  public void startAggressiveResolvers(int lockTimeoutMillis) {
+    nodes.values().forEach(node -> node.startAggressiveResolver(lockTimeoutMillis));
   }
 
-  public void stopHastyResolvers() {
-    nodes.values().forEach(SimulatedNodeControl::stopHastyResolver);
+  public void stopAggressiveResolvers() {
+    nodes.values().forEach(SimulatedNodeControl::stopAggressiveResolver);
   }
 
   /**
    * Describes how the cluster still differs from its desired state. The list is empty once the
    * cluster has converged.
    */
-  public List<String> missing() {
-    ClusterState state = meta.state();
+  public List<String> unmetConditions() {
+    ClusterState state = metaChecker.state();
     if (state == null || operator.isBusy()) {
       return List.of(state == null ? "the cluster is not founded" : "the operator waits");
     }
-    List<String> missing = new ArrayList<>();
+    List<String> unmet = new ArrayList<>();
     for (Move move : state.moves().values()) {
-      missing.add("a move is open: " + Protobufs.oneLine(move.toBuilder().clearSlots().build()));
+      unmet.add("a move is open: " + Protobufs.oneLine(move.toBuilder().clearSlots().build()));
     }
-    if (missing.isEmpty() && !equalsRing(state)) {
-      missing.add("the table differs from the ring");
+    if (unmet.isEmpty() && !matchesRing(state)) {
+      unmet.add("the table differs from the ring");
     }
     for (GroupSpec spec : state.specs().values()) {
       SortedSet<Integer> members = state.hostsOf(spec.getId());
       if (spec.hasReplicaMove()
           || spec.getState() == GroupState.GROUP_STATE_FOUNDING
           || spec.getState() == GroupState.GROUP_STATE_DRAINING) {
-        missing.add("a group is changing: " + Protobufs.oneLine(spec));
+        unmet.add("a group is changing: " + Protobufs.oneLine(spec));
       } else if (!members.equals(world.hostsOf(spec.getId()))) {
-        missing.add(
+        unmet.add(
             "g%d has the members %s, and replicas on %s"
                 .formatted(spec.getId(), members, world.hostsOf(spec.getId())));
       }
     }
     state.nodes().values().stream()
         .filter(node -> node.getState() == NodeState.NODE_STATE_DRAINING)
-        .forEach(node -> missing.add(node.getName() + " is draining"));
+        .forEach(node -> unmet.add(node.getName() + " is draining"));
     if (placement != null) {
-      missing.addAll(placement.missing(state));
+      unmet.addAll(placement.unmetConditions(state));
     }
-    return missing;
+    return unmet;
   }
 
   /**
    * Returns whether the slot table matches the hash ring. A match is cached by revision, because
    * assigning all slots is slow.
    */
-  private boolean equalsRing(ClusterState state) {
+  private boolean matchesRing(ClusterState state) {
     if (settledRevision != state.revision()
-        && state.slots().owners().equals(state.wantedSlots().owners())) {
+        && state.slots().owners().equals(state.desiredSlots().owners())) {
       settledRevision = state.revision();
     }
     return settledRevision == state.revision();
   }
 
   /** Runs the final checks. Must be called a few seconds after the cluster has converged. */
-  public void checkAtRest() {
-    checkTrimmed();
+  public void checkAfterConvergence() {
+    checkMovedSlotsDeleted();
     if (placement != null) {
-      placement.checkAtRest();
+      placement.checkAfterConvergence();
     }
   }
 
   /** Checks that no group still stores a record of a slot that belongs to another group. */
-  private void checkTrimmed() {
-    SlotTable slots = Objects.requireNonNull(meta.state()).slots();
+  private void checkMovedSlotsDeleted() {
+    SlotTable slots = Objects.requireNonNull(metaChecker.state()).slots();
     for (int group : world.groups()) {
       Host leader = world.leader(group);
       StateMachine machine = leader == null ? null : leader.stateMachine(group);
-      if (machine == null || world.isKeyspace(group)) {
+      if (machine == null || world.isMvccGroup(group)) {
         continue;
       }
       Survey.Builder survey = Survey.newBuilder();

@@ -79,8 +79,8 @@ final class SimulatedHealth {
     }
 
     @Override
-    public long fsyncs(int power) {
-      return metrics.fsync.inBucket(power);
+    public long fsyncs(int bucket) {
+      return metrics.fsync.inBucket(bucket);
     }
   }
 
@@ -97,36 +97,39 @@ final class SimulatedHealth {
 
     @Override
     public CompletableFuture<Boolean> send(String address, LinkHeartbeat heartbeat) {
-      CompletableFuture<Boolean> answer = new CompletableFuture<>();
+      CompletableFuture<Boolean> response = new CompletableFuture<>();
       int node = Topology.nodeAt(address);
       world
           .network()
-          .sendAlone(
+          .sendHeartbeat(
               sender.endpoint(),
               node,
-              resent -> {
+              requestResent -> {
                 RouterProcess receiver = world.host(node).router();
                 if (receiver == null) {
-                  answer.completeExceptionally(new IOException("connection refused"));
+                  response.completeExceptionally(new IOException("connection refused"));
                 } else {
-                  receiver.execute(() -> reply(node, heartbeat, resent, answer));
+                  receiver.execute(() -> reply(node, heartbeat, requestResent, response));
                 }
               });
-      return answer;
+      return response;
     }
 
     private void reply(
-        int node, LinkHeartbeat heartbeat, boolean resent, CompletableFuture<Boolean> answer) {
+        int node,
+        LinkHeartbeat heartbeat,
+        boolean requestResent,
+        CompletableFuture<Boolean> response) {
       if (heartbeat.hasBalancer()) {
         Objects.requireNonNull(reporters.get(node))
-            .heard(sender.endpoint(), heartbeat.getBalancer());
+            .onBalancerHeartbeat(sender.endpoint(), heartbeat.getBalancer());
       }
       world
           .network()
-          .sendAlone(
+          .sendHeartbeat(
               node,
               sender.endpoint(),
-              again -> sender.execute(() -> answer.complete(resent || again)));
+              replyResent -> sender.execute(() -> response.complete(requestResent || replyResent)));
     }
 
     @Override

@@ -30,20 +30,20 @@ public record SimulatedNodeCalls(
   @Override
   public CompletableFuture<Optional<NodeStatus>> status(int node, String address) {
     if (Topology.isNode(caller.endpoint())) {
-      world.host(caller.endpoint()).troubles().driverAsks(world.timeline());
+      world.host(caller.endpoint()).healthFaults().onStatusRequest(world.timeline());
     }
-    CompletableFuture<Optional<NodeStatus>> answer =
+    CompletableFuture<Optional<NodeStatus>> response =
         call(
             node,
             (runtime, reply) -> {
               var _ = runtime.status(false).thenApply(withHealth).thenAccept(delayed(node, reply));
             });
-    caller.after(STATUS_TIMEOUT_NANOS, () -> answer.complete(Optional.empty()));
-    return answer;
+    caller.after(STATUS_TIMEOUT_NANOS, () -> response.complete(Optional.empty()));
+    return response;
   }
 
   private Consumer<NodeStatus> delayed(int node, Consumer<NodeStatus> reply) {
-    long nanos = world.host(node).troubles().reportDelayNanos();
+    long nanos = world.host(node).healthFaults().reportDelayNanos();
     return nanos == 0 ? reply : status -> world.timeline().after(nanos, () -> reply.accept(status));
   }
 
@@ -69,35 +69,35 @@ public record SimulatedNodeCalls(
    * may have been lost.
    */
   public <T> CompletableFuture<Optional<T>> call(
-      int node, BiConsumer<NodeRuntime, Consumer<T>> serve) {
-    CompletableFuture<Optional<T>> answer = new CompletableFuture<>();
-    Runnable fail = () -> caller.execute(() -> answer.complete(Optional.empty()));
+      int node, BiConsumer<NodeRuntime, Consumer<T>> handler) {
+    CompletableFuture<Optional<T>> response = new CompletableFuture<>();
+    Runnable fail = () -> caller.execute(() -> response.complete(Optional.empty()));
     Host host = world.host(node);
-    int generation = host.startCount();
+    int startCount = host.startCount();
     SimulatedNetwork network = world.network();
     int from = caller.endpoint();
     Consumer<T> reply =
         value ->
-            network.sendConnected(
+            network.sendOverConnection(
                 node,
                 from,
                 value instanceof MessageLite message ? message.getSerializedSize() : 0,
-                () -> caller.execute(() -> answer.complete(Optional.of(value))),
+                () -> caller.execute(() -> response.complete(Optional.of(value))),
                 fail);
-    network.sendConnected(
+    network.sendOverConnection(
         from,
         node,
         0,
         () -> {
-          if (host.isUp() && host.startCount() == generation) {
-            serve.accept(host.runtime(), reply);
+          if (host.isUp() && host.startCount() == startCount) {
+            handler.accept(host.runtime(), reply);
           } else {
             fail.run();
           }
         },
         fail);
-    keepAlive(host, generation, network.cutCount(), answer, fail);
-    return answer;
+    keepAlive(host, startCount, network.cutCount(), response, fail);
+    return response;
   }
 
   /**
@@ -105,20 +105,24 @@ public record SimulatedNodeCalls(
    * may have dropped a message.
    */
   private void keepAlive(
-      Host host, int generation, long cuts, CompletableFuture<?> answer, Runnable fail) {
+      Host host,
+      int startCount,
+      long cutCountAtStart,
+      CompletableFuture<?> response,
+      Runnable fail) {
     SimulatedNetwork network = world.network();
-    boolean cut =
+    boolean isPartitioned =
         network.isCut(caller.endpoint(), host.id()) || network.isCut(host.id(), caller.endpoint());
     caller.after(
         KEEP_ALIVE_NANOS,
         () -> {
-          if (cut
-              || network.cutCount() != cuts
+          if (isPartitioned
+              || network.cutCount() != cutCountAtStart
               || !host.isUp()
-              || host.startCount() != generation) {
+              || host.startCount() != startCount) {
             fail.run();
-          } else if (!answer.isDone()) {
-            keepAlive(host, generation, cuts, answer, fail);
+          } else if (!response.isDone()) {
+            keepAlive(host, startCount, cutCountAtStart, response, fail);
           }
         });
   }

@@ -19,8 +19,8 @@ import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.TransferLeadershipRequest;
 import dev.flotilla.proto.control.v1.NodeSpec;
 import dev.flotilla.raft.node.NodeRuntime;
+import dev.flotilla.simulation.world.CoverageMark;
 import dev.flotilla.simulation.world.Host;
-import dev.flotilla.simulation.world.Mark;
 import dev.flotilla.simulation.world.RouterProcess;
 import dev.flotilla.simulation.world.Topology;
 import dev.flotilla.simulation.world.World;
@@ -37,9 +37,9 @@ import org.jspecify.annotations.Nullable;
  * abandoned transactions.
  */
 final class SimulatedNodeControl implements NodeAgent.Node, LockResolver.Node {
-  private static final long REGISTER_AGAIN_NANOS = 200_000_000L;
+  private static final long REGISTER_RETRY_NANOS = 200_000_000L;
 
-  private final SimulatedControlPlane plane;
+  private final SimulatedControlPlane controlPlane;
   private final World world;
   private final Host host;
   private final NodeRuntime runtime;
@@ -51,43 +51,45 @@ final class SimulatedNodeControl implements NodeAgent.Node, LockResolver.Node {
   /** An injected second driver, which runs whether or not this node leads the metadata group. */
   private @Nullable ClusterDriver extraDriver;
 
-  private @Nullable LockResolver hastyResolver;
+  private @Nullable LockResolver aggressiveResolver;
 
   /**
    * Creates the control plane of a newly started process.
    *
-   * @param saved the last layout (slot table and group members) that the node's previous process
-   *     knew
+   * @param savedLayout the last layout (slot table and group members) that the node's previous
+   *     process knew
    */
-  SimulatedNodeControl(SimulatedControlPlane plane, World world, Host host, Layout saved) {
-    this.plane = plane;
+  SimulatedNodeControl(
+      SimulatedControlPlane controlPlane, World world, Host host, Layout savedLayout) {
+    this.controlPlane = controlPlane;
     this.world = world;
     this.host = host;
     this.runtime = host.runtime();
-    this.process = host.openRouter(saved);
-    this.store = StateStore.in(process.meta());
+    this.process = host.openRouter(savedLayout);
+    this.store = StateStore.backedBy(process.metaStore());
     this.agent =
         new NodeAgent(this, Topology.META, new TreeSet<>(), store, process.environment(), process);
   }
 
   void start() {
-    SimulatedPlacement placement = plane.placement();
+    SimulatedPlacement placement = controlPlane.placement();
     if (placement != null) {
       placement.health().start(host, process, this::state);
     }
     runtime
         .events()
         .follow(event -> {
-          if (NodeAgent.isWokenBy(event)) {
+          if (NodeAgent.shouldWakeOn(event)) {
             process.execute(agent::wake);
           }
         });
     var _ =
         process
-            .meta()
+            .metaStore()
             .follow(
                 StateKeys.PREFIX,
-                copy -> process.execute(() -> ClusterState.of(copy).ifPresent(this::learn)));
+                copy ->
+                    process.execute(() -> ClusterState.of(copy).ifPresent(this::onClusterState)));
     process.execute(agent::wake);
     Router router = process.router();
     new LockResolver(
@@ -103,7 +105,7 @@ final class SimulatedNodeControl implements NodeAgent.Node, LockResolver.Node {
     return process.router().layout();
   }
 
-  private void learn(ClusterState next) {
+  private void onClusterState(ClusterState next) {
     if (state == null) {
       register();
     }
@@ -125,34 +127,35 @@ final class SimulatedNodeControl implements NodeAgent.Node, LockResolver.Node {
   }
 
   private void register() {
-    NodeSpec self = plane.node(host.id()).toBuilder().setIncarnation(runtime.incarnation()).build();
+    NodeSpec self =
+        controlPlane.node(host.id()).toBuilder().setIncarnation(runtime.incarnation()).build();
     var _ =
-        new ClusterOperations(store, plane.calls(process), host.clock()::wallMillis)
+        new ClusterOperations(store, controlPlane.calls(process), host.clock()::wallMillis)
             .register(self)
             .whenComplete((_, failure) -> {
               if (failure != null && !(failure.getCause() instanceof RefusedChange)) {
-                process.after(REGISTER_AGAIN_NANOS, this::register);
+                process.after(REGISTER_RETRY_NANOS, this::register);
               }
             });
   }
 
   void startExtraDriver() {
     if (extraDriver == null && state != null && !process.hasEnded()) {
-      world.marks().hitIf(world.leader(Topology.META) != null, Mark.TWO_DRIVERS);
+      world.marks().hitIf(world.leader(Topology.META) != null, CoverageMark.TWO_DRIVERS);
       extraDriver = newDriver();
       extraDriver.update(state);
     }
   }
 
-  void startHastyResolver(int patienceMillis) {
-    stopHastyResolver();
-    hastyResolver = HastyResolver.start(this, process, patienceMillis);
+  void startAggressiveResolver(int lockTimeoutMillis) {
+    stopAggressiveResolver();
+    aggressiveResolver = AggressiveResolver.start(this, process, lockTimeoutMillis);
   }
 
-  void stopHastyResolver() {
-    if (hastyResolver != null) {
-      hastyResolver.close();
-      hastyResolver = null;
+  void stopAggressiveResolver() {
+    if (aggressiveResolver != null) {
+      aggressiveResolver.close();
+      aggressiveResolver = null;
     }
   }
 
@@ -199,26 +202,26 @@ final class SimulatedNodeControl implements NodeAgent.Node, LockResolver.Node {
   }
 
   @Override
-  public CompletableFuture<?> found() {
-    return process.meta().commit(plane.genesis().found());
+  public CompletableFuture<?> bootstrapClusterState() {
+    return process.metaStore().commit(controlPlane.initialState().bootstrapTransaction());
   }
 
   @Override
   public ClusterDriver newDriver() {
-    StepInterceptor steps = plane.steps();
-    SimulatedPlacement placement = plane.placement();
+    StepInterceptor steps = controlPlane.stepInterceptor();
+    SimulatedPlacement placement = controlPlane.placement();
     return new ClusterDriver(
         steps.wrap(store, process),
         steps.wrap(new RouterGroupCalls(process.router()), process),
-        plane.calls(process),
+        controlPlane.calls(process),
         process.environment(),
-        this::onDriverThread,
-        new MoveOptions(host.clock()::wallMillis, plane.moveSettings(), MoveListener.NONE),
+        this::runOnDriverThread,
+        new MoveOptions(host.clock()::wallMillis, controlPlane.moveSettings(), MoveListener.NONE),
         placement == null ? PlacementOptions.PAUSED : placement.options());
   }
 
-  private void onDriverThread(Runnable task) {
-    long stalledNanos = host.troubles().driverStalledUntilNanos() - world.timeline().nowNanos();
+  private void runOnDriverThread(Runnable task) {
+    long stalledNanos = host.healthFaults().driverStalledUntilNanos() - world.timeline().nowNanos();
     process.after(Math.max(0, stalledNanos), task);
   }
 }

@@ -6,18 +6,18 @@ import dev.flotilla.control.planner.Plan;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.proto.health.v1.HealthMark;
 import dev.flotilla.proto.health.v1.Liveness;
-import dev.flotilla.simulation.check.DistanceChecker;
-import dev.flotilla.simulation.check.Evenness;
+import dev.flotilla.simulation.check.BalanceChecker;
 import dev.flotilla.simulation.check.HealthChecker;
-import dev.flotilla.simulation.check.MetaChecker;
+import dev.flotilla.simulation.check.LatencyToleranceChecker;
+import dev.flotilla.simulation.check.MetadataChecker;
 import dev.flotilla.simulation.check.NodeConditions;
 import dev.flotilla.simulation.check.PlacementLimits;
+import dev.flotilla.simulation.check.PlannerStepChecker;
 import dev.flotilla.simulation.check.SiteChecker;
-import dev.flotilla.simulation.check.StepChecker;
 import dev.flotilla.simulation.check.VoterChecker;
+import dev.flotilla.simulation.world.CoverageMark;
 import dev.flotilla.simulation.world.Host;
 import dev.flotilla.simulation.world.LinkConditions;
-import dev.flotilla.simulation.world.Mark;
 import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
 import java.util.ArrayList;
@@ -32,54 +32,54 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SimulatedPlacement {
   /** How long after its last fault a node may still be marked degraded. */
-  private static final long AFTEREFFECTS_NANOS =
+  private static final long SETTLE_NANOS =
       PlacementLimits.HEALTH.window().plus(PlacementLimits.DEGRADED_AFTER).toNanos();
 
   /** The age beyond which a plan must come from a driver that has stopped or stalled. */
-  private static final long FRESH_NANOS = 2 * PlacementLimits.HEALTH.interval().toNanos();
+  private static final long MAX_PLAN_AGE_NANOS = 2 * PlacementLimits.HEALTH.interval().toNanos();
 
   private final World world;
-  private final MetaChecker meta;
+  private final MetadataChecker metaChecker;
   private final SimulatedHealth health;
   private final NodeConditions conditions;
   private final VoterChecker voters;
-  private final StepChecker steps;
+  private final PlannerStepChecker steps;
   private final @Nullable SiteChecker sites;
-  private final List<Runnable> sampled = new ArrayList<>();
+  private final List<Runnable> periodicChecks = new ArrayList<>();
   private @Nullable Plan plan;
   private long plannedNanos;
   private long healedNanos;
-  private long stepsAtRest;
+  private long stepsAtConvergence;
 
-  public SimulatedPlacement(World world, MetaChecker meta, LinkConditions normalLinks) {
+  public SimulatedPlacement(World world, MetadataChecker metaChecker, LinkConditions normalLinks) {
     this.world = world;
-    this.meta = meta;
+    this.metaChecker = metaChecker;
     this.health = new SimulatedHealth(world);
     this.conditions = new NodeConditions(world, normalLinks);
     this.voters = new VoterChecker(world, conditions);
-    this.steps = new StepChecker(world, conditions, voters);
-    meta.onChange(new HealthChecker(world, conditions)::changed);
-    meta.onChange(steps::changed);
-    sampled.add(voters::check);
-    sampled.add(this::forgetRemovedGroupsOfGoneNodes);
-    this.sites = world.topology().hasSites() ? new SiteChecker(world, meta) : null;
+    this.steps = new PlannerStepChecker(world, conditions, voters);
+    metaChecker.onChange(new HealthChecker(world, conditions)::onStateChange);
+    metaChecker.onChange(steps::onStateChange);
+    periodicChecks.add(voters::check);
+    periodicChecks.add(this::dropRemovedGroupsFromLostNodes);
+    this.sites = world.topology().hasSites() ? new SiteChecker(world, metaChecker) : null;
     if (sites != null) {
-      meta.onChange(sites::changed);
-      sampled.add(sites::sample);
+      metaChecker.onChange(sites::onStateChange);
+      periodicChecks.add(sites::sample);
     }
-    world.timeline().at(0, () -> conditions.start(() -> sampled.forEach(Runnable::run)));
+    world.timeline().at(0, () -> conditions.start(() -> periodicChecks.forEach(Runnable::run)));
   }
 
   /**
    * Drops the replicas of removed groups from permanently lost nodes, which can never delete the
    * replicas themselves.
    */
-  private void forgetRemovedGroupsOfGoneNodes() {
+  private void dropRemovedGroupsFromLostNodes() {
     for (Host host : world.hosts()) {
-      if (host.isGone()) {
+      if (host.isDestroyed()) {
         host.groups().stream()
-            .filter(meta::isRemoved)
-            .forEach(group -> world.dismiss(host.id(), group));
+            .filter(metaChecker::isRemoved)
+            .forEach(group -> world.removeReplica(host.id(), group));
       }
     }
   }
@@ -88,10 +88,10 @@ public final class SimulatedPlacement {
    * Adds the check that latency between sites does not trigger failure handling. The run must have
    * no faults.
    */
-  public void checkThatDistanceIsHarmless() {
-    DistanceChecker distance = new DistanceChecker(world);
-    meta.onChange(distance::changed);
-    sampled.add(distance::sample);
+  public void addLatencyToleranceCheck() {
+    LatencyToleranceChecker checker = new LatencyToleranceChecker(world);
+    metaChecker.onChange(checker::onStateChange);
+    periodicChecks.add(checker::sample);
   }
 
   SimulatedHealth health() {
@@ -104,71 +104,76 @@ public final class SimulatedPlacement {
         PlacementLimits.HEALTH,
         new PlacementListener() {
           @Override
-          public void planned(Plan newest, ClusterState state) {
+          public void onPlan(Plan newest, ClusterState state) {
             plan = newest;
             plannedNanos = world.timeline().nowNanos();
-            world.marks().hitIf(!newest.waiting().isEmpty(), Mark.STEP_WAITED);
+            world.marks().hitIf(!newest.waiting().isEmpty(), CoverageMark.STEP_WAITED);
             world
                 .marks()
                 .hitIf(
                     newest.waiting().stream()
                         .anyMatch(step -> step.waitsFor().contains("its site a majority")),
-                    Mark.STEP_WAITED_FOR_A_SITE);
+                    CoverageMark.STEP_WAITED_FOR_A_SITE);
           }
         });
   }
 
-  void healed() {
+  void onFaultsEnded() {
     healedNanos = world.timeline().nowNanos();
   }
 
   /** Describes why the placement has not reached a fixed point. The list is empty once it has. */
-  List<String> missing(ClusterState state) {
+  List<String> unmetConditions(ClusterState state) {
     long nowNanos = world.timeline().nowNanos();
-    stepsAtRest = steps.steps();
-    if (nowNanos - healedNanos < AFTEREFFECTS_NANOS || nowNanos - plannedNanos > FRESH_NANOS) {
+    stepsAtConvergence = steps.stepCount();
+    if (nowNanos - healedNanos < SETTLE_NANOS || nowNanos - plannedNanos > MAX_PLAN_AGE_NANOS) {
       return List.of("no driver has seen the cluster without faults");
     }
-    List<String> missing =
-        new ArrayList<>(sites == null ? evenness(state).flaws() : sites.flaws(live(state)));
+    List<String> unmet =
+        new ArrayList<>(
+            sites == null ? balance(state).findProblems() : sites.findProblems(liveNodes(state)));
     if (plan != null && !plan.isEmpty()) {
-      missing.add("the plan is not empty: " + plan);
+      unmet.add("the plan is not empty: " + plan);
     }
     for (Host host : world.hosts()) {
-      HealthMark mark = state.health().get(host.id());
+      HealthMark nodeHealth = state.health().get(host.id());
       if (!state.addresses().containsKey(host.id())) {
         if (host.isUp() && !state.nodes().containsKey(host.id())) {
-          missing.add("n" + host.id() + " has not registered");
+          unmet.add("n" + host.id() + " has not registered");
         }
-      } else if (host.isGone()
-          ? mark == null || mark.getLiveness() != Liveness.LIVENESS_DEAD
-          : mark != null) {
-        missing.add("n%d has the wrong mark: %s".formatted(host.id(), mark));
+      } else if (host.isDestroyed()
+          ? nodeHealth == null || nodeHealth.getLiveness() != Liveness.LIVENESS_DEAD
+          : nodeHealth != null) {
+        unmet.add("n%d has the wrong mark: %s".formatted(host.id(), nodeHealth));
       }
     }
-    return missing;
+    return unmet;
   }
 
-  private Evenness evenness(ClusterState state) {
-    return new Evenness(world, live(state));
+  private BalanceChecker balance(ClusterState state) {
+    return new BalanceChecker(world, liveNodes(state));
   }
 
-  private List<Integer> live(ClusterState state) {
-    return state.addresses().keySet().stream().filter(node -> !world.host(node).isGone()).toList();
+  private List<Integer> liveNodes(ClusterState state) {
+    return state.addresses().keySet().stream()
+        .filter(node -> !world.host(node).isDestroyed())
+        .toList();
   }
 
   /**
    * Checks that the planner has stayed at its fixed point. Must be called more than one cooldown
    * period after convergence.
    */
-  void checkAtRest() {
-    ClusterState state = Objects.requireNonNull(meta.state());
-    long later = steps.steps() - stepsAtRest;
-    List<String> missing = missing(state);
-    if (later > 0 || !missing.isEmpty()) {
+  void checkAfterConvergence() {
+    ClusterState state = Objects.requireNonNull(metaChecker.state());
+    long extraSteps = steps.stepCount() - stepsAtConvergence;
+    List<String> unmet = unmetConditions(state);
+    if (extraSteps > 0 || !unmet.isEmpty()) {
       throw new Violation(
-          "the planner stays at its fixed point", later + " more steps; " + missing);
+          "the planner stays at its fixed point", extraSteps + " more steps; " + unmet);
     }
-    world.marks().hitIf(evenness(state).isWithinOne(), Mark.ENDED_WITHIN_ONE_OF_EVEN);
+    world
+        .marks()
+        .hitIf(balance(state).isBalancedWithinOne(), CoverageMark.ENDED_WITHIN_ONE_OF_EVEN);
   }
 }

@@ -12,8 +12,8 @@ import dev.flotilla.proto.control.v1.MovePhase;
 import dev.flotilla.proto.kv.v1.MoveCommand;
 import dev.flotilla.proto.kv.v1.MoveQuery;
 import dev.flotilla.proto.mvcc.v1.RequestOp;
-import dev.flotilla.simulation.check.MetaChecker;
-import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.check.MetadataChecker;
+import dev.flotilla.simulation.world.CoverageMark;
 import dev.flotilla.simulation.world.Protobufs;
 import dev.flotilla.simulation.world.RouterProcess;
 import dev.flotilla.simulation.world.World;
@@ -41,61 +41,61 @@ public final class StepInterceptor {
   private static final int REPLAYS = 3;
 
   /** The faults that can affect a step's request or response. */
-  private enum Trouble {
+  private enum MessageFault {
     REQUEST_LOST,
-    ANSWER_LOST,
+    RESPONSE_LOST,
     REQUEST_LATE,
-    ANSWER_LATE,
+    RESPONSE_LATE,
     /** The caller sees a failure, but copies of the request arrive later. */
-    OVERTAKEN,
+    LOST_THEN_REPLAYED,
     REPLAYED
   }
 
-  private record Trigger(Step step, boolean answered, Consumer<Move> action) {}
+  private record Trigger(MoveStep step, boolean afterResponse, Consumer<Move> action) {}
 
-  private record Delay(Step step, long nanos, Runnable meanwhile) {}
+  private record Delay(MoveStep step, long nanos, Runnable onDelay) {}
 
   private final World world;
-  private final MetaChecker meta;
+  private final MetadataChecker metaChecker;
   private final SplittableRandom random;
   private final List<Trigger> triggers = new ArrayList<>();
   private final List<Delay> delays = new ArrayList<>();
-  private int troublePercent;
+  private int faultPercent;
   private boolean healed;
 
-  StepInterceptor(World world, MetaChecker meta) {
+  StepInterceptor(World world, MetadataChecker metaChecker) {
     this.world = world;
-    this.meta = meta;
+    this.metaChecker = metaChecker;
     this.random = world.randomStream(21_000, 0);
   }
 
   /**
    * Runs an action once, when any move next reaches the given step.
    *
-   * @param answered whether the action runs after the step's response, rather than while the
+   * @param afterResponse whether the action runs after the step's response, rather than while the
    *     request is in flight
    */
-  public void atNext(Step step, boolean answered, Consumer<Move> action) {
-    triggers.add(new Trigger(step, answered, action));
+  public void atNext(MoveStep step, boolean afterResponse, Consumer<Move> action) {
+    triggers.add(new Trigger(step, afterResponse, action));
   }
 
   /**
    * Delays the next occurrence of the given step in any move, and runs an action at the start of
    * the delay.
    */
-  public void delayNext(Step step, long nanos, Runnable meanwhile) {
-    delays.add(new Delay(step, nanos, meanwhile));
+  public void delayNext(MoveStep step, long nanos, Runnable onDelay) {
+    delays.add(new Delay(step, nanos, onDelay));
   }
 
   /** Sets the percentage of steps that are dropped, delayed or replayed. */
-  public void setTroublePercent(int percent) {
-    troublePercent = percent;
+  public void setFaultPercent(int percent) {
+    faultPercent = percent;
   }
 
   /** Ends all faults, and cancels the pending replays. */
   public void heal() {
     healed = true;
-    troublePercent = 0;
+    faultPercent = 0;
     triggers.clear();
     delays.clear();
   }
@@ -112,11 +112,11 @@ public final class StepInterceptor {
           int group, ByteString command, long timeoutNanos) {
         MoveCommand step = Protobufs.parse(MoveCommand.parser(), command);
         if (step.getStepCase() == MoveCommand.StepCase.STEP_NOT_SET) {
-          return sendForQuota(process, () -> calls.command(group, command, timeoutNanos));
+          return sendQuotaCommand(process, () -> calls.command(group, command, timeoutNanos));
         }
         return send(
-            Step.of(step),
-            meta.move(step.getMoveId()),
+            MoveStep.of(step),
+            metaChecker.move(step.getMoveId()),
             process,
             () -> calls.command(group, command, timeoutNanos));
       }
@@ -124,8 +124,8 @@ public final class StepInterceptor {
       @Override
       public CompletableFuture<ByteString> query(int group, ByteString query, long timeoutNanos) {
         MoveQuery step = Protobufs.parse(MoveQuery.parser(), query);
-        Move move = step.hasExport() ? meta.move(step.getMoveId()) : null;
-        return send(Step.EXPORT, move, process, () -> calls.query(group, query, timeoutNanos));
+        Move move = step.hasExport() ? metaChecker.move(step.getMoveId()) : null;
+        return send(MoveStep.EXPORT, move, process, () -> calls.query(group, query, timeoutNanos));
       }
     };
   }
@@ -141,7 +141,8 @@ public final class StepInterceptor {
       public CompletableFuture<OptionalLong> commit(StateChange change) {
         Move move = moveIn(change);
         boolean begins = move != null && move.getPhase() == MovePhase.MOVE_PHASE_COPYING;
-        return send(begins ? Step.BEGIN : Step.DECIDE, move, process, () -> store.commit(change));
+        return send(
+            begins ? MoveStep.BEGIN : MoveStep.DECIDE, move, process, () -> store.commit(change));
       }
     };
   }
@@ -162,58 +163,66 @@ public final class StepInterceptor {
    * @param move the step's move, or null for an unrelated call, which is forwarded unchanged
    */
   private <T> CompletableFuture<T> send(
-      Step step, @Nullable Move move, RouterProcess process, Supplier<CompletableFuture<T>> call) {
+      MoveStep step,
+      @Nullable Move move,
+      RouterProcess process,
+      Supplier<CompletableFuture<T>> call) {
     if (move == null) {
       return call.get();
     }
     world.trace().event(process.endpoint(), "move " + step, move.getSource(), move.getTarget(), 0);
     fire(step, false, move);
-    Supplier<CompletableFuture<T>> watched =
+    Supplier<CompletableFuture<T>> callWithTriggers =
         () ->
             call.get()
-                .thenApply(answer -> {
+                .thenApply(response -> {
                   fire(step, true, move);
-                  return answer;
+                  return response;
                 });
     Delay delay = delays.stream().filter(it -> it.step() == step).findFirst().orElse(null);
     if (delay != null) {
       delays.remove(delay);
-      delay.meanwhile().run();
-      CompletableFuture<Boolean> later = new CompletableFuture<>();
-      process.after(delay.nanos(), () -> later.complete(true));
-      return later.thenCompose(_ -> watched.get());
+      delay.onDelay().run();
+      CompletableFuture<Boolean> delayElapsed = new CompletableFuture<>();
+      process.after(delay.nanos(), () -> delayElapsed.complete(true));
+      return delayElapsed.thenCompose(_ -> callWithTriggers.get());
     }
-    if (random.nextInt(100) >= troublePercent) {
-      return watched.get();
+    if (random.nextInt(100) >= faultPercent) {
+      return callWithTriggers.get();
     }
     // A move copies many pages, and would never reach its later steps if page transfers failed at
     // the full rate.
-    boolean spared = (step == Step.EXPORT || step == Step.IMPORT) && random.nextInt(10) > 0;
-    return disturb(
-        spared ? Trouble.REPLAYED : Trouble.values()[random.nextInt(Trouble.values().length)],
+    boolean replayOnly =
+        (step == MoveStep.EXPORT || step == MoveStep.IMPORT) && random.nextInt(10) > 0;
+    return injectFault(
+        replayOnly
+            ? MessageFault.REPLAYED
+            : MessageFault.values()[random.nextInt(MessageFault.values().length)],
         process,
-        watched);
+        callWithTriggers);
   }
 
-  private <T> CompletableFuture<T> sendForQuota(
+  private <T> CompletableFuture<T> sendQuotaCommand(
       RouterProcess process, Supplier<CompletableFuture<T>> call) {
-    return random.nextInt(100) >= troublePercent
+    return random.nextInt(100) >= faultPercent
         ? call.get()
-        : disturb(Trouble.values()[random.nextInt(Trouble.values().length)], process, call);
+        : injectFault(
+            MessageFault.values()[random.nextInt(MessageFault.values().length)], process, call);
   }
 
-  private <T> CompletableFuture<T> disturb(
-      Trouble trouble, RouterProcess process, Supplier<CompletableFuture<T>> call) {
-    CompletableFuture<Boolean> later = new CompletableFuture<>();
-    process.after(random.nextLong(MAX_DELAY_NANOS), () -> later.complete(true));
-    return switch (trouble) {
-      case REQUEST_LOST -> later.thenCompose(_ -> lost());
-      case ANSWER_LOST -> call.get().thenCompose(_ -> later).thenCompose(_ -> lost());
-      case REQUEST_LATE -> later.thenCompose(_ -> call.get());
-      case ANSWER_LATE -> call.get().thenCombine(later, (answer, _) -> answer);
-      case OVERTAKEN -> {
+  private <T> CompletableFuture<T> injectFault(
+      MessageFault fault, RouterProcess process, Supplier<CompletableFuture<T>> call) {
+    CompletableFuture<Boolean> delayElapsed = new CompletableFuture<>();
+    process.after(random.nextLong(MAX_DELAY_NANOS), () -> delayElapsed.complete(true));
+    return switch (fault) {
+      case REQUEST_LOST -> delayElapsed.thenCompose(_ -> failAsLost());
+      case RESPONSE_LOST ->
+          call.get().thenCompose(_ -> delayElapsed).thenCompose(_ -> failAsLost());
+      case REQUEST_LATE -> delayElapsed.thenCompose(_ -> call.get());
+      case RESPONSE_LATE -> call.get().thenCombine(delayElapsed, (response, _) -> response);
+      case LOST_THEN_REPLAYED -> {
         replay(process, call);
-        yield lost();
+        yield failAsLost();
       }
       case REPLAYED -> {
         replay(process, call);
@@ -222,8 +231,8 @@ public final class StepInterceptor {
     };
   }
 
-  private <T> CompletableFuture<T> lost() {
-    world.marks().hit(Mark.STEP_DROPPED);
+  private <T> CompletableFuture<T> failAsLost() {
+    world.marks().hit(CoverageMark.STEP_DROPPED);
     return CompletableFuture.failedFuture(new MetaException(true, "no answer"));
   }
 
@@ -233,16 +242,16 @@ public final class StepInterceptor {
           random.nextLong(MAX_REPLAY_NANOS),
           () -> {
             if (!healed) {
-              world.marks().hit(Mark.STEP_REPLAYED);
+              world.marks().hit(CoverageMark.STEP_REPLAYED);
               var _ = call.get();
             }
           });
     }
   }
 
-  private void fire(Step step, boolean answered, Move move) {
+  private void fire(MoveStep step, boolean afterResponse, Move move) {
     for (int i = 0; i < triggers.size(); i++) {
-      if (triggers.get(i).step() == step && triggers.get(i).answered() == answered) {
+      if (triggers.get(i).step() == step && triggers.get(i).afterResponse() == afterResponse) {
         Consumer<Move> action = triggers.remove(i).action();
         // Run the action as a separate event, because a process must not be killed inside its own
         // callback.

@@ -1,7 +1,7 @@
 package dev.flotilla.simulation.faults;
 
 import dev.flotilla.simulation.backup.SimulatedBackups;
-import dev.flotilla.simulation.control.Step;
+import dev.flotilla.simulation.control.MoveStep;
 import dev.flotilla.simulation.control.StepInterceptor;
 import dev.flotilla.simulation.world.Host;
 import dev.flotilla.simulation.world.HostClock;
@@ -21,7 +21,7 @@ record BackupFaults(World world, StepInterceptor steps, SimulatedBackups backups
    * position per group). The delay is shorter than the time for which a migration may block its
    * slots.
    */
-  private static final long CUT_NANOS = 180_000_000L;
+  private static final long STEP_DELAY_NANOS = 180_000_000L;
 
   void inject(Fault fault, Host host, Nemesis nemesis) {
     switch (fault.kind()) {
@@ -29,21 +29,22 @@ record BackupFaults(World world, StepInterceptor steps, SimulatedBackups backups
         SortedSet<Integer> nodes = world.hostsOf(fault.group());
         nodes.stream()
             .limit(nodes.size() / 2 + 1)
-            .forEach(node -> advance(world.host(node).clock(), fault.amount() * HOUR_MILLIS));
+            .forEach(
+                node -> advanceToOffset(world.host(node).clock(), fault.amount() * HOUR_MILLIS));
       }
       case CUT_AT_STEP ->
-          steps.delayNext(Step.values()[fault.amount()], CUT_NANOS, backups::cutSoon);
+          steps.delayNext(MoveStep.values()[fault.amount()], STEP_DELAY_NANOS, backups::requestCut);
       case TARGET_DOWN -> {
         backups.target().setDown(true);
-        nemesis.later(fault, () -> backups.target().setDown(false));
+        nemesis.afterDuration(fault, () -> backups.target().setDown(false));
       }
       case AGENT_CLOCK_WRONG -> {
         backups.clock().setOffset(Duration.ofDays(fault.amount()));
-        nemesis.later(fault, () -> backups.clock().setOffset(Duration.ZERO));
+        nemesis.afterDuration(fault, () -> backups.clock().setOffset(Duration.ZERO));
       }
       case BACKUPS_DAMAGED -> {
         backups.target().damageNewBackups();
-        nemesis.later(fault, backups.target()::repair);
+        nemesis.afterDuration(fault, backups.target()::repair);
       }
       case AGENT_KILLED -> backups.target().killAgentAfter(fault.amount());
       case MAJORITY_LOST ->
@@ -53,29 +54,29 @@ record BackupFaults(World world, StepInterceptor steps, SimulatedBackups backups
                   nemesis
                       .unlessStopped(() -> {
                         lost.forEach(Host::kill);
-                        nemesis.later(fault, () -> lost.forEach(Host::start));
+                        nemesis.afterDuration(fault, () -> lost.forEach(Host::start));
                       })
                       .run());
-      case LEADER_DESERTED -> desert(fault, host.id(), nemesis);
+      case LEADER_DESERTED -> disconnectFollowers(fault, host.id(), nemesis);
       default -> throw new IllegalArgumentException(fault + " needs no backups");
     }
   }
 
-  private static void advance(HostClock clock, long offsetMillis) {
-    clock.jumpWall(Math.max(0, offsetMillis - clock.wallOffsetMillis()));
+  private static void advanceToOffset(HostClock clock, long offsetMillis) {
+    clock.shiftWallClock(Math.max(0, offsetMillis - clock.wallOffsetMillis()));
   }
 
-  private void desert(Fault fault, int leader, Nemesis nemesis) {
+  private void disconnectFollowers(Fault fault, int leader, Nemesis nemesis) {
     for (int follower : world.hostsOf(fault.group())) {
       if (follower != leader) {
         world.breakConnection(leader, follower);
-        nemesis.cutFor(fault, follower, leader);
+        nemesis.cutLinkDuring(fault, follower, leader);
         // Cut this direction only after the follower has been notified of the broken connection.
         world
             .timeline()
             .after(
-                World.NOTICE_NANOS + 1,
-                nemesis.unlessStopped(() -> nemesis.cutFor(fault, leader, follower)));
+                World.DISCONNECT_DETECTION_NANOS + 1,
+                nemesis.unlessStopped(() -> nemesis.cutLinkDuring(fault, leader, follower)));
       }
     }
   }
@@ -90,12 +91,12 @@ record BackupFaults(World world, StepInterceptor steps, SimulatedBackups backups
     backups.target().killAgentAfter(0);
     backups.target().repair();
     backups.clock().setOffset(Duration.ZERO);
-    long latest =
+    long maxOffset =
         world.hosts().stream()
             .mapToLong(host -> host.clock().wallOffsetMillis())
             .filter(offset -> offset < 24 * HOUR_MILLIS)
             .max()
             .orElse(0);
-    world.hosts().forEach(host -> advance(host.clock(), latest));
+    world.hosts().forEach(host -> advanceToOffset(host.clock(), maxOffset));
   }
 }

@@ -2,14 +2,14 @@ package dev.flotilla.simulation.faults;
 
 import dev.flotilla.proto.control.v1.Move;
 import dev.flotilla.simulation.backup.SimulatedBackups;
+import dev.flotilla.simulation.control.MoveStep;
 import dev.flotilla.simulation.control.Operator;
 import dev.flotilla.simulation.control.SimulatedControlPlane;
-import dev.flotilla.simulation.control.Step;
 import dev.flotilla.simulation.control.StepInterceptor;
 import dev.flotilla.simulation.faults.Fault.Kind;
+import dev.flotilla.simulation.world.CoverageMark;
 import dev.flotilla.simulation.world.Host;
 import dev.flotilla.simulation.world.HostClock;
-import dev.flotilla.simulation.world.Mark;
 import dev.flotilla.simulation.world.World;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,18 +23,18 @@ import org.jspecify.annotations.Nullable;
 public final class ControlFaults {
   /** Floods one of a move's slots with writes for the given number of milliseconds. */
   @FunctionalInterface
-  public interface Saturation {
+  public interface SlotSaturator {
     void start(Move move, int millis);
   }
 
   private final World world;
-  private final SimulatedControlPlane plane;
-  private final Saturation saturation;
+  private final SimulatedControlPlane controlPlane;
+  private final SlotSaturator saturator;
   private final @Nullable BackupFaults backups;
   private final @Nullable TxnFaults transactions;
 
   /** The actions that undo the currently active clock skews. */
-  private final List<Runnable> skews = new ArrayList<>();
+  private final List<Runnable> skewUndoActions = new ArrayList<>();
 
   /**
    * Creates the injector.
@@ -44,19 +44,20 @@ public final class ControlFaults {
    */
   public ControlFaults(
       World world,
-      SimulatedControlPlane plane,
-      Saturation saturation,
+      SimulatedControlPlane controlPlane,
+      SlotSaturator saturator,
       @Nullable SimulatedBackups backups,
       @Nullable TxnFaults transactions) {
     this.transactions = transactions;
-    this.backups = backups == null ? null : new BackupFaults(world, plane.steps(), backups);
+    this.backups =
+        backups == null ? null : new BackupFaults(world, controlPlane.stepInterceptor(), backups);
     this.world = world;
-    this.plane = plane;
-    this.saturation = saturation;
+    this.controlPlane = controlPlane;
+    this.saturator = saturator;
   }
 
   void inject(Fault fault, Host host, Nemesis nemesis) {
-    Operator operator = plane.operator();
+    Operator operator = controlPlane.operator();
     if (fault.kind().needsTransactions()) {
       Objects.requireNonNull(transactions).inject(fault, nemesis);
       return;
@@ -69,70 +70,72 @@ public final class ControlFaults {
       new PlacementFaults(world, operator, nemesis).inject(fault, host);
       return;
     }
-    StepInterceptor steps = plane.steps();
+    StepInterceptor steps = controlPlane.stepInterceptor();
     switch (fault.kind()) {
       case ADD_GROUP -> operator.addGroup(fault.amount());
       case ADD_EMPTY_GROUP -> operator.addEmptyGroup();
       case REMOVE_GROUP -> operator.removeGroup(fault.amount());
-      case WEIGH_GROUP -> operator.weighGroup(fault.amount());
+      case WEIGH_GROUP -> operator.changeGroupWeight(fault.amount());
       case DRAIN_NODE -> {
         operator.drainNode(host.id());
         if (fault.amount() == 1) {
-          nemesis.later(fault, operator::resumeNode);
+          nemesis.afterDuration(fault, operator::resumeNode);
         }
       }
       case KILL_AT_STEP, ISOLATE_AT_STEP, POWER_LOSS_AT_STEP, ANSWERS_LOST_AT_STEP -> {
-        StepTarget target = StepTarget.of(fault.amount());
+        StepTarget target = StepTarget.decode(fault.amount());
         steps.atNext(
             target.step(),
-            target.answered(),
+            target.afterResponse(),
             move ->
                 nemesis
-                    .unlessStopped(() -> strike(fault, target, target.group(move), nemesis))
+                    .unlessStopped(() -> injectAtStep(fault, target, target.group(move), nemesis))
                     .run());
       }
       case FULL_TARGET ->
           steps.atNext(
-              Step.IMPORT,
+              MoveStep.IMPORT,
               true,
               move -> {
-                world.marks().hit(Mark.TARGET_DISK_FULL);
-                onAllNodes(Kind.DISK_FULL, fault, move.getTarget(), nemesis);
+                world.marks().hit(CoverageMark.TARGET_DISK_FULL);
+                injectOnAllReplicas(Kind.DISK_FULL, fault, move.getTarget(), nemesis);
               });
       case STEP_TROUBLE -> {
-        steps.setTroublePercent(fault.amount());
-        nemesis.later(fault, () -> steps.setTroublePercent(0));
+        steps.setFaultPercent(fault.amount());
+        nemesis.afterDuration(fault, () -> steps.setFaultPercent(0));
       }
       case SECOND_DRIVER -> {
-        plane.startExtraDriver(host.id());
-        nemesis.later(fault, plane::stopExtraDrivers);
+        controlPlane.startExtraDriver(host.id());
+        nemesis.afterDuration(fault, controlPlane::stopExtraDrivers);
       }
-      case CLOCK_SKEW -> skew(fault, nemesis);
+      case CLOCK_SKEW -> skewClocks(fault, nemesis);
       case SATURATED_SLOT ->
-          steps.atNext(Step.BEGIN, false, move -> saturation.start(move, fault.forMillis()));
+          steps.atNext(MoveStep.BEGIN, false, move -> saturator.start(move, fault.forMillis()));
       default -> throw new IllegalArgumentException(fault + " needs no control plane");
     }
   }
 
-  private void strike(Fault fault, StepTarget target, int group, Nemesis nemesis) {
+  private void injectAtStep(Fault fault, StepTarget target, int group, Nemesis nemesis) {
     switch (fault.kind()) {
       case POWER_LOSS_AT_STEP -> {
-        world.marks().hitIf(target.step() == Step.TRIM, Mark.POWER_LOST_IN_TRIM);
-        onAllNodes(Kind.POWER_LOSS, fault, group, nemesis);
+        world.marks().hitIf(target.step() == MoveStep.TRIM, CoverageMark.POWER_LOST_IN_TRIM);
+        injectOnAllReplicas(Kind.POWER_LOSS, fault, group, nemesis);
       }
       case ANSWERS_LOST_AT_STEP ->
           world
               .balancers()
               .forEach(balancer ->
-                  world.hostsOf(group).forEach(node -> nemesis.cutFor(fault, node, balancer.id())));
+                  world
+                      .hostsOf(group)
+                      .forEach(node -> nemesis.cutLinkDuring(fault, node, balancer.id())));
       default -> {
         world
             .marks()
             .hit(
                 switch (target.side()) {
-                  case SOURCE -> Mark.SOURCE_LEADER_HIT_AT_STEP;
-                  case TARGET -> Mark.TARGET_LEADER_HIT_AT_STEP;
-                  case META -> Mark.META_LEADER_HIT_AT_STEP;
+                  case SOURCE -> CoverageMark.SOURCE_LEADER_HIT_AT_STEP;
+                  case TARGET -> CoverageMark.TARGET_LEADER_HIT_AT_STEP;
+                  case META -> CoverageMark.META_LEADER_HIT_AT_STEP;
                 });
         Kind kind = fault.kind() == Kind.KILL_AT_STEP ? Kind.KILL : Kind.ISOLATE;
         nemesis.inject(new Fault(kind, fault.atMillis(), fault.forMillis(), 0, group, 0));
@@ -140,7 +143,7 @@ public final class ControlFaults {
     }
   }
 
-  private void onAllNodes(Kind kind, Fault cause, int group, Nemesis nemesis) {
+  private void injectOnAllReplicas(Kind kind, Fault cause, int group, Nemesis nemesis) {
     for (int node : List.copyOf(world.hostsOf(group))) {
       nemesis
           .unlessStopped(() ->
@@ -153,24 +156,24 @@ public final class ControlFaults {
    * Skews the wall clocks of a majority of the group's nodes. A group's clock follows a quorum of
    * its nodes, so groups on other nodes are not affected.
    */
-  private void skew(Fault fault, Nemesis nemesis) {
+  private void skewClocks(Fault fault, Nemesis nemesis) {
     List<Integer> hosts = List.copyOf(world.hostsOf(fault.group()));
     List<HostClock> clocks =
         hosts.stream().limit(hosts.size() / 2 + 1).map(node -> world.host(node).clock()).toList();
-    clocks.forEach(clock -> clock.jumpWall(fault.amount()));
-    Runnable undo = () -> clocks.forEach(clock -> clock.jumpWall(-fault.amount()));
-    skews.add(undo);
-    nemesis.later(
+    clocks.forEach(clock -> clock.shiftWallClock(fault.amount()));
+    Runnable undo = () -> clocks.forEach(clock -> clock.shiftWallClock(-fault.amount()));
+    skewUndoActions.add(undo);
+    nemesis.afterDuration(
         fault,
         () -> {
-          skews.remove(undo);
+          skewUndoActions.remove(undo);
           undo.run();
         });
   }
 
   void heal() {
-    plane.heal();
-    skews.forEach(Runnable::run);
+    controlPlane.heal();
+    skewUndoActions.forEach(Runnable::run);
     if (backups != null) {
       backups.heal();
     }

@@ -1,6 +1,6 @@
 package dev.flotilla.simulation.faults;
 
-import dev.flotilla.simulation.control.Step;
+import dev.flotilla.simulation.control.MoveStep;
 import dev.flotilla.simulation.faults.Fault.Kind;
 import dev.flotilla.simulation.world.Topology;
 import java.util.ArrayList;
@@ -21,10 +21,10 @@ public record FaultPlanner(
    * The minimum isolation of a leader that keeps receiving writes. Long enough for its log to grow
    * an uncommitted tail, and for the other nodes to elect a new leader.
    */
-  private static final int MIN_STRAND_MILLIS = 300;
+  private static final int MIN_ISOLATION_MILLIS = 300;
 
   /** Generates faults of the allowed kinds that need neither a control plane nor caches. */
-  public List<Fault> draw(Set<Kind> allowed) {
+  public List<Fault> generate(Set<Kind> allowed) {
     EnumSet<Kind> enabled = EnumSet.noneOf(Kind.class);
     for (Kind kind : Kind.values()) {
       if (!kind.needsControlPlane()
@@ -46,7 +46,7 @@ public record FaultPlanner(
       int count =
           Math.clamp(Math.round(perSecond * (toMillis - fromMillis) / 1_000.0), 1, maxCount);
       for (int i = 0; i < count; i++) {
-        faults.add(draw(kind));
+        faults.add(generate(kind));
       }
     }
     faults.sort(Comparator.comparingInt(Fault::atMillis));
@@ -58,9 +58,9 @@ public record FaultPlanner(
    * kept, because a slot migration needs three working groups: its source, its destination and the
    * metadata group.
    */
-  public List<Fault> drawWithChanges(Set<Kind> allowed) {
+  public List<Fault> generateForControlPlane(Set<Kind> allowed) {
     int keptPercent = 10 * random.nextInt(3);
-    List<Fault> faults = new ArrayList<>(draw(allowed));
+    List<Fault> faults = new ArrayList<>(generate(allowed));
     faults.removeIf(_ -> random.nextInt(100) >= keptPercent);
     // Always add or remove a group, so that there is a slot migration for the other faults to
     // disrupt.
@@ -69,7 +69,7 @@ public record FaultPlanner(
     for (Kind kind : allowed) {
       if (kind.needsControlPlane() && random.nextBoolean()) {
         for (int left = 1 + random.nextInt(3); left > 0; left--) {
-          faults.add(draw(kind));
+          faults.add(generate(kind));
         }
       }
     }
@@ -81,20 +81,21 @@ public record FaultPlanner(
    * Generates the faults for a cluster with automatic replica placement. Most faults outlast the
    * placement timeouts, and they are few enough that the cluster can react between them.
    */
-  public List<Fault> drawForPlanner(Set<Kind> allowed) {
+  public List<Fault> generateForPlacement(Set<Kind> allowed) {
     int keptPercent = 4 * random.nextInt(3);
-    List<Fault> faults = new ArrayList<>(draw(allowed));
+    List<Fault> faults = new ArrayList<>(generate(allowed));
     faults.removeIf(_ -> random.nextInt(100) >= keptPercent);
     for (int node = topology.firstNodes(); node < topology.nodes(); node++) {
-      faults.add(draw(Kind.JOIN));
+      faults.add(generate(Kind.JOIN));
     }
-    List<Kind> lasting = List.of(Kind.KILL, Kind.PARTITION, Kind.SLOW_DISK, Kind.DISK_FULL);
+    List<Kind> longLastingKinds =
+        List.of(Kind.KILL, Kind.PARTITION, Kind.SLOW_DISK, Kind.DISK_FULL);
     int percent = 10 + 10 * random.nextInt(3);
     for (Kind kind : allowed) {
       boolean isDeath = kind == Kind.DEATH || kind == Kind.ZONE_DEATH;
-      if ((kind.needsControlPlane() || lasting.contains(kind))
+      if ((kind.needsControlPlane() || longLastingKinds.contains(kind))
           && random.nextInt(100) < (isDeath ? 40 : percent)) {
-        Fault fault = draw(kind);
+        Fault fault = generate(kind);
         int amount = kind == Kind.SLOW_DISK ? 110 + random.nextInt(60) : fault.amount();
         faults.add(
             new Fault(
@@ -113,13 +114,13 @@ public record FaultPlanner(
   /**
    * Generates the faults that are added to another profile's faults when clients send transactions.
    */
-  public List<Fault> drawForTransactions() {
+  public List<Fault> generateForTransactions() {
     List<Fault> faults = new ArrayList<>();
     for (Kind kind : Kind.values()) {
       if (kind.needsTransactions() && random.nextInt(3) > 0) {
-        int most = kind == Kind.COORDINATOR_DIES ? 8 : 2;
-        for (int left = 1 + random.nextInt(most); left > 0; left--) {
-          faults.add(draw(kind));
+        int maxCount = kind == Kind.COORDINATOR_DIES ? 8 : 2;
+        for (int left = 1 + random.nextInt(maxCount); left > 0; left--) {
+          faults.add(generate(kind));
         }
       }
     }
@@ -130,12 +131,12 @@ public record FaultPlanner(
    * Generates the faults for a cluster that spans several sites (data centers). One fault always
    * makes a site unavailable, often for longer than all placement timeouts.
    */
-  public List<Fault> drawForSites(Set<Kind> allowed) {
+  public List<Fault> generateForSites(Set<Kind> allowed) {
     List<Fault> faults = new ArrayList<>();
     int percent = 15 * random.nextInt(4);
     for (Kind kind : allowed) {
       if (random.nextInt(100) < percent) {
-        Fault fault = draw(kind);
+        Fault fault = generate(kind);
         // Pick one of the initial nodes, because the other machines are spares that are not
         // running.
         int node = fault.node() == 0 ? 0 : 1 + fault.node() % topology.firstNodes();
@@ -156,14 +157,14 @@ public record FaultPlanner(
     return faults;
   }
 
-  private Fault draw(Kind kind) {
+  private Fault generate(Kind kind) {
     int at = fromMillis + random.nextInt(toMillis - fromMillis);
     int group = pick(topology.groups().keySet());
     // One in three faults hits a leader, because that has the larger effect.
     int node = random.nextInt(3) == 0 ? 0 : 1 + random.nextInt(topology.nodes());
     int duration =
         switch (kind) {
-          case STRAND -> MIN_STRAND_MILLIS + random.nextInt(3_500);
+          case STRAND -> MIN_ISOLATION_MILLIS + random.nextInt(3_500);
           case LEADER_DESERTED -> 500 + random.nextInt(1_000);
           case STEP_TROUBLE, SECOND_DRIVER, CLOCK_SKEW, TARGET_DOWN -> 500 + random.nextInt(5_000);
           case AGENT_CLOCK_WRONG, BACKUPS_DAMAGED -> 2_000 + random.nextInt(5_000);
@@ -196,11 +197,11 @@ public record FaultPlanner(
           case REPLICA_LIMIT -> 1 + random.nextInt(4);
           case DEATH, ZONE_DEATH, JOIN, STUTTER, NO_BALANCER, STALLED_DRIVER -> 0;
           case PLACEMENT_PAUSED, BALANCE_BYTES, TARGET_DOWN, MAJORITY_LOST, LEADER_DESERTED -> 0;
-          case CUT_AT_STEP -> random.nextInt(Step.values().length);
+          case CUT_AT_STEP -> random.nextInt(MoveStep.values().length);
           case CLOCKS_AHEAD -> 1 + random.nextInt(2);
           case AGENT_CLOCK_WRONG -> random.nextBoolean() ? 30 : -30;
           case BACKUPS_DAMAGED -> 0;
-          case COORDINATOR_DIES, COORDINATOR_STALLS -> random.nextInt(TxnStep.AMOUNTS);
+          case COORDINATOR_DIES, COORDINATOR_STALLS -> random.nextInt(TxnStep.ORDINARY_ENCODINGS);
           case TXN_TROUBLE -> 2 + random.nextInt(30);
           case HASTY_RESOLVERS -> random.nextInt(300);
           case RESOLVES_HELD_IN_MOVE, DISKS_IN_RESERVE -> 0;

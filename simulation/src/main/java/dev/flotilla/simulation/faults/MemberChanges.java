@@ -8,8 +8,8 @@ import dev.flotilla.proto.admin.v1.RemoveMember;
 import dev.flotilla.proto.admin.v1.ReplaceMember;
 import dev.flotilla.raft.core.CoreStatus;
 import dev.flotilla.raft.core.Membership;
+import dev.flotilla.simulation.world.CoverageMark;
 import dev.flotilla.simulation.world.Host;
-import dev.flotilla.simulation.world.Mark;
 import dev.flotilla.simulation.world.Topology;
 import dev.flotilla.simulation.world.World;
 import java.util.List;
@@ -23,7 +23,7 @@ record MemberChanges(World world) {
   private static final int TIMEOUT_MILLIS = 4_000;
   private static final long RESTART_NANOS = 20_000_000L;
 
-  void ask(Fault fault) {
+  void requestChange(Fault fault) {
     Host leader = world.leader(fault.group());
     CoreStatus status = world.leaderStatus(fault.group());
     if (leader == null || status == null) {
@@ -31,37 +31,37 @@ record MemberChanges(World world) {
     }
     Membership membership = status.membership();
     List<Integer> voters = List.copyOf(membership.voters());
-    List<Integer> others =
+    List<Integer> nonMembers =
         world.hosts().stream().map(Host::id).filter(node -> !membership.contains(node)).toList();
     int kind = fault.amount() % 3;
-    int pick = fault.amount() / 3;
+    int selector = fault.amount() / 3;
     ChangeMembersRequest.Builder request =
         ChangeMembersRequest.newBuilder().setGroup(fault.group()).setTimeoutMillis(TIMEOUT_MILLIS);
     if (kind == 0 && voters.size() > MIN_VOTERS) {
-      request.setRemove(RemoveMember.newBuilder().setNode(voters.get(pick % voters.size())));
-    } else if (others.isEmpty()) {
+      request.setRemove(RemoveMember.newBuilder().setNode(voters.get(selector % voters.size())));
+    } else if (nonMembers.isEmpty()) {
       return;
     } else {
-      int newcomer = others.get(pick % others.size());
-      prepare(newcomer, fault.group());
+      int newcomer = nonMembers.get(selector % nonMembers.size());
+      ensureReplica(newcomer, fault.group());
       AddMember add =
           AddMember.newBuilder().setNode(newcomer).setAddress(Topology.address(newcomer)).build();
       if (kind == 1) {
         request.setReplace(
             ReplaceMember.newBuilder()
-                .setNode(voters.get(pick % voters.size()))
+                .setNode(voters.get(selector % voters.size()))
                 .setReplacement(add));
       } else {
         request.setAdd(add);
       }
     }
-    leader.runtime().changeMembers(request.build(), this::progress);
+    leader.runtime().changeMembers(request.build(), this::onProgress);
   }
 
   /** Restarts the node with a replica of the group, if it has none. */
-  private void prepare(int node, int group) {
+  private void ensureReplica(int node, int group) {
     if (!world.hostsOf(group).contains(node)) {
-      world.invite(node, group);
+      world.addReplica(node, group);
       Host host = world.host(node);
       if (host.isUp()) {
         host.kill();
@@ -70,12 +70,12 @@ record MemberChanges(World world) {
     }
   }
 
-  private void progress(ChangeMembersProgress progress) {
+  private void onProgress(ChangeMembersProgress progress) {
     world.trace().event(0, progress.getStage().name(), progress.getMatchIndex(), 0, 0);
     if (progress.getStage() == ChangeStage.CHANGE_STAGE_DONE) {
-      world.marks().hit(Mark.MEMBERS_CHANGED);
+      world.marks().hit(CoverageMark.MEMBERS_CHANGED);
     } else if (progress.getStage() == ChangeStage.CHANGE_STAGE_NOT_APPLIED) {
-      world.marks().hit(Mark.CHANGE_OF_MEMBERS_REFUSED);
+      world.marks().hit(CoverageMark.CHANGE_OF_MEMBERS_REFUSED);
     }
   }
 }

@@ -27,7 +27,7 @@ public final class Nemesis {
   private final Consumer<Balancer> burst;
   private final @Nullable ControlFaults control;
   private boolean stopped;
-  private long injected;
+  private long injectedCount;
 
   /**
    * Creates the injector.
@@ -55,44 +55,44 @@ public final class Nemesis {
   }
 
   /** Ends all faults and injects no more. */
-  public void healEverything() {
+  public void healAll() {
     stopped = true;
     if (control != null) {
       control.heal();
     }
     world.balancers().stream()
-        .filter(balancer -> !balancer.hasRightRing())
+        .filter(balancer -> !balancer.hasCorrectRing())
         .forEach(Balancer::restart);
     world.network().healPermanently();
     world.hosts().forEach(Host::heal);
     world.trace().note(0, "healed");
   }
 
-  public long injected() {
-    return injected;
+  public long injectedCount() {
+    return injectedCount;
   }
 
   void inject(Fault fault) {
-    injected++;
+    injectedCount++;
     world.trace().event(0, fault.kind().name(), fault.forMillis(), fault.node(), fault.amount());
     Host host = victim(fault);
     switch (fault.kind()) {
       case POWER_LOSS_OF_ALL -> {
         world.hosts().forEach(each -> each.losePower(false));
-        later(fault, () -> world.hosts().forEach(Host::start));
+        afterDuration(fault, () -> world.hosts().forEach(Host::start));
       }
       case PARTITION -> partition(fault, 0);
       case LINK_TROUBLE -> {
-        world.network().setConditions(trouble(fault.amount()));
-        later(fault, () -> world.network().setConditions(normalLinks));
+        world.network().setConditions(faultyLinks(fault.amount()));
+        afterDuration(fault, () -> world.network().setConditions(normalLinks));
       }
-      case MEMBERS -> new MemberChanges(world).ask(fault);
+      case MEMBERS -> new MemberChanges(world).requestChange(fault);
       case BALANCER_RESTART -> {
         List<Balancer> balancers = world.balancers();
         Balancer balancer = balancers.get(fault.node() % balancers.size());
         if (fault.amount() == 1) {
           balancer.restartWithWrongRing();
-          later(fault, balancer::restart);
+          afterDuration(fault, balancer::restart);
         } else {
           balancer.restart();
         }
@@ -105,16 +105,16 @@ public final class Nemesis {
               .suspend(fault.forMillis() * NANOS_PER_MILLI);
       case KILL -> {
         host.kill();
-        later(fault, host::start);
+        afterDuration(fault, host::start);
       }
       case POWER_LOSS -> {
         host.losePower(fault.amount() == 1);
-        later(fault, host::start);
+        afterDuration(fault, host::start);
       }
       case POWER_CUT_INSIDE -> host.diskFaults().cutPowerAfter(fault.amount());
       case PAUSE -> host.pause(fault.forMillis() * NANOS_PER_MILLI);
       case ISOLATE -> isolate(fault, host, true, true);
-      case STRAND -> strand(fault, host);
+      case STRAND -> isolateWithBalancer(fault, host);
       case ONE_WAY -> isolate(fault, host, fault.amount() == 0, fault.amount() != 0);
       case BRIDGE -> partition(fault, host.id());
       case FLAPPING -> flap(fault, host);
@@ -124,18 +124,18 @@ public final class Nemesis {
               .forEach(other -> world.breakConnection(host.id(), other.id()));
       case SLOW_DISK -> {
         host.diskFaults().setSyncNanos(fault.amount() * NANOS_PER_MILLI);
-        later(fault, () -> host.diskFaults().setSyncNanos(0));
+        afterDuration(fault, () -> host.diskFaults().setSyncNanos(0));
       }
       case SYNC_FAILURE -> host.diskFaults().failSyncAfter(fault.amount());
       case READ_FAILURE -> host.diskFaults().failReadAfter(fault.amount());
       case DISK_FULL -> {
         host.setFreeBytes(fault.amount() * 1024L);
-        later(fault, () -> host.setFreeBytes(-1));
+        afterDuration(fault, () -> host.setFreeBytes(-1));
       }
       case WIPE -> damage(fault, host, host::wipe);
       case BIT_ROT ->
-          damage(fault, host, () -> host.flipBit(world.random().roll(fault.amount(), 3)));
-      case WALL_JUMP -> host.clock().jumpWall(fault.amount() * 1_000L);
+          damage(fault, host, () -> host.flipBit(world.random().longAt(fault.amount(), 3)));
+      case WALL_JUMP -> host.clock().shiftWallClock(fault.amount() * 1_000L);
       case TRANSFER -> transfer(fault, host);
       default -> Objects.requireNonNull(control).inject(fault, host, this);
     }
@@ -152,7 +152,7 @@ public final class Nemesis {
             .noneMatch(node -> node != host.id() && world.host(node).isDamaged());
     if (othersAreIntact && host.groups().stream().allMatch(this::isSettled)) {
       damage.run();
-      later(fault, host::start);
+      afterDuration(fault, host::start);
     }
   }
 
@@ -187,7 +187,7 @@ public final class Nemesis {
         : world.host(world.hostsOf(fault.group()).stream().findFirst().orElse(1));
   }
 
-  void later(Fault fault, Runnable undo) {
+  void afterDuration(Fault fault, Runnable undo) {
     world.afterMillis(fault.forMillis(), unlessStopped(undo));
   }
 
@@ -199,9 +199,9 @@ public final class Nemesis {
     };
   }
 
-  void cutFor(Fault fault, int from, int to) {
+  void cutLinkDuring(Fault fault, int from, int to) {
     world.network().cut(from, to);
-    later(fault, () -> world.network().join(from, to));
+    afterDuration(fault, () -> world.network().restoreLink(from, to));
   }
 
   /**
@@ -215,20 +215,20 @@ public final class Nemesis {
       for (int j = 0; j < endpoints.size(); j++) {
         boolean apart = (fault.amount() >> i & 1) != (fault.amount() >> j & 1);
         if (apart && endpoints.get(i) != bridge && endpoints.get(j) != bridge) {
-          cutFor(fault, endpoints.get(i), endpoints.get(j));
+          cutLinkDuring(fault, endpoints.get(i), endpoints.get(j));
         }
       }
     }
   }
 
-  private void strand(Fault fault, Host host) {
+  private void isolateWithBalancer(Fault fault, Host host) {
     Balancer companion = world.balancers().get(fault.amount() % world.balancers().size());
     burst.accept(companion);
     for (int other : world.endpoints()) {
       if (other != host.id() && other != companion.id()) {
         for (int end : List.of(host.id(), companion.id())) {
-          cutFor(fault, end, other);
-          cutFor(fault, other, end);
+          cutLinkDuring(fault, end, other);
+          cutLinkDuring(fault, other, end);
         }
       }
     }
@@ -238,10 +238,10 @@ public final class Nemesis {
     for (int other : world.endpoints()) {
       if (other != host.id()) {
         if (inbound) {
-          cutFor(fault, other, host.id());
+          cutLinkDuring(fault, other, host.id());
         }
         if (outbound) {
-          cutFor(fault, host.id(), other);
+          cutLinkDuring(fault, host.id(), other);
         }
       }
     }
@@ -255,7 +255,7 @@ public final class Nemesis {
     }
   }
 
-  private static LinkConditions trouble(int severity) {
+  private static LinkConditions faultyLinks(int severity) {
     return new LinkConditions(
         100_000,
         200_000L * severity,

@@ -2,8 +2,8 @@ package dev.flotilla.simulation.faults;
 
 import dev.flotilla.simulation.control.Operator;
 import dev.flotilla.simulation.world.Balancer;
+import dev.flotilla.simulation.world.CoverageMark;
 import dev.flotilla.simulation.world.Host;
-import dev.flotilla.simulation.world.Mark;
 import dev.flotilla.simulation.world.Topology;
 import dev.flotilla.simulation.world.World;
 import java.util.List;
@@ -23,14 +23,14 @@ record PlacementFaults(World world, Operator operator, Nemesis nemesis) {
 
   void inject(Fault fault, Host host) {
     switch (fault.kind()) {
-      case DEATH -> die(fault, List.of(host), Mark.NODE_GONE);
-      case ZONE_DEATH -> die(fault, zoneOf(host), Mark.ZONE_GONE);
+      case DEATH -> destroyIfTolerable(fault, List.of(host), CoverageMark.NODE_GONE);
+      case ZONE_DEATH -> destroyIfTolerable(fault, hostsInZoneOf(host), CoverageMark.ZONE_GONE);
       case JOIN ->
           world.hosts().stream()
               .filter(each -> each.startCount() == 0)
               .findFirst()
               .ifPresent(each -> {
-                world.marks().hit(Mark.NODE_JOINED);
+                world.marks().hit(CoverageMark.NODE_JOINED);
                 each.join();
               });
       case STUTTER -> {
@@ -40,32 +40,33 @@ record PlacementFaults(World world, Operator operator, Nemesis nemesis) {
         }
       }
       case PACKET_LOSS ->
-          during(fault, percent -> world.network().setPacketLoss(host.id(), percent));
+          applyDuring(fault, percent -> world.network().setPacketLoss(host.id(), percent));
       case NO_BALANCER -> {
         for (Balancer balancer : world.balancers()) {
-          nemesis.cutFor(fault, balancer.id(), host.id());
-          nemesis.cutFor(fault, host.id(), balancer.id());
+          nemesis.cutLinkDuring(fault, balancer.id(), host.id());
+          nemesis.cutLinkDuring(fault, host.id(), balancer.id());
         }
       }
       case ALL_DISKS_SLOW ->
-          during(
+          applyDuring(
               fault,
               millis ->
                   world
                       .hosts()
                       .forEach(each -> each.diskFaults().setSyncNanos(millis * NANOS_PER_MILLI)));
       case LATE_REPORTS ->
-          during(fault, millis -> host.troubles().setReportDelayNanos(millis * NANOS_PER_MILLI));
-      case CROWDED_DISK -> during(fault, host::setUsedDiskPercent);
+          applyDuring(
+              fault, millis -> host.healthFaults().setReportDelayNanos(millis * NANOS_PER_MILLI));
+      case CROWDED_DISK -> applyDuring(fault, host::setUsedDiskPercent);
       case STALLED_DRIVER ->
           Objects.requireNonNullElse(world.leader(Topology.META), host)
-              .troubles()
+              .healthFaults()
               .stallDriver(fault.forMillis() * NANOS_PER_MILLI);
-      case MAINTENANCE -> maintain(fault, host);
-      case PLACEMENT_PAUSED -> set(fault, "paused", "true");
-      case REPLICA_LIMIT -> set(fault, "max-replicas", String.valueOf(fault.amount()));
-      case BALANCE_BYTES -> set(fault, "min-uneven-bytes", "1");
-      case LONG_COOLDOWN -> set(fault, "cooldown", "10m");
+      case MAINTENANCE -> startMaintenance(fault, host);
+      case PLACEMENT_PAUSED -> overrideSetting(fault, "paused", "true");
+      case REPLICA_LIMIT -> overrideSetting(fault, "max-replicas", String.valueOf(fault.amount()));
+      case BALANCE_BYTES -> overrideSetting(fault, "min-uneven-bytes", "1");
+      case LONG_COOLDOWN -> overrideSetting(fault, "cooldown", "10m");
       case SITE_CUT, SITE_LINK_CUT, SITE_SLOW, SITE_DEATH ->
           new SiteFaults(world, operator, nemesis).inject(fault, world.topology().site(host.id()));
       default -> throw new IllegalArgumentException(fault + " needs no planner");
@@ -73,22 +74,22 @@ record PlacementFaults(World world, Operator operator, Nemesis nemesis) {
   }
 
   /** Passes the fault's amount to the setter immediately, and 0 when the fault ends. */
-  private void during(Fault fault, IntConsumer setter) {
+  private void applyDuring(Fault fault, IntConsumer setter) {
     setter.accept(fault.amount());
-    nemesis.later(fault, () -> setter.accept(0));
+    nemesis.afterDuration(fault, () -> setter.accept(0));
   }
 
-  private void set(Fault fault, String key, String value) {
+  private void overrideSetting(Fault fault, String key, String value) {
     operator.set(key, value);
-    nemesis.later(fault, () -> operator.reset(key));
+    nemesis.afterDuration(fault, () -> operator.reset(key));
   }
 
-  private void maintain(Fault fault, Host host) {
+  private void startMaintenance(Fault fault, Host host) {
     operator.pauseNode(host.id());
     if (fault.amount() == 1 && fault.forMillis() > MAINTENANCE_DELAY_MILLIS) {
       world.afterMillis(MAINTENANCE_DELAY_MILLIS, nemesis.unlessStopped(host::kill));
     }
-    nemesis.later(
+    nemesis.afterDuration(
         fault,
         () -> {
           host.start();
@@ -96,21 +97,21 @@ record PlacementFaults(World world, Operator operator, Nemesis nemesis) {
         });
   }
 
-  private List<Host> zoneOf(Host host) {
+  private List<Host> hostsInZoneOf(Host host) {
     Topology topology = world.topology();
     return world.hosts().stream()
         .filter(each -> topology.zone(each.id()).equals(topology.zone(host.id())))
         .toList();
   }
 
-  private void die(Fault fault, List<Host> hosts, Mark mark) {
+  private void destroyIfTolerable(Fault fault, List<Host> hosts, CoverageMark mark) {
     List<Host> victims = hosts.stream().filter(host -> !host.isOff()).toList();
-    if (!victims.isEmpty() && canDoWithout(victims)) {
+    if (!victims.isEmpty() && canTolerateLossOf(victims)) {
       world.marks().hit(mark);
-      victims.forEach(Host::die);
+      victims.forEach(Host::destroy);
     } else {
       victims.forEach(Host::kill);
-      nemesis.later(fault, () -> victims.forEach(Host::start));
+      nemesis.afterDuration(fault, () -> victims.forEach(Host::start));
     }
   }
 
@@ -119,20 +120,20 @@ record PlacementFaults(World world, Operator operator, Nemesis nemesis) {
    * majority, at most a third of the nodes may be lost, and three must remain. Each group must also
    * have a leader, because a group's first election needs all initial members.
    */
-  private boolean canDoWithout(List<Host> victims) {
+  private boolean canTolerateLossOf(List<Host> victims) {
     long nodes =
         world.hosts().stream().filter(host -> host.startCount() > 0).count()
             - (operator.hasDrained() ? 1 : 0);
-    long gone = victims.size() + world.hosts().stream().filter(Host::isGone).count();
-    return 3 * gone <= nodes
-        && nodes - gone >= 3
+    long lost = victims.size() + world.hosts().stream().filter(Host::isDestroyed).count();
+    return 3 * lost <= nodes
+        && nodes - lost >= 3
         && world.groups().stream()
             .allMatch(group ->
                 world.leader(group) != null
                     && world.hostsOf(group).stream()
                             .map(world::host)
-                            .filter(
-                                host -> host.isGone() || host.isDamaged() || victims.contains(host))
+                            .filter(host ->
+                                host.isDestroyed() || host.isDamaged() || victims.contains(host))
                             .count()
                         <= 1);
   }

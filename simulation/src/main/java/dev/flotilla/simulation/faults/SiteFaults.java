@@ -1,8 +1,8 @@
 package dev.flotilla.simulation.faults;
 
 import dev.flotilla.simulation.control.Operator;
+import dev.flotilla.simulation.world.CoverageMark;
 import dev.flotilla.simulation.world.Host;
-import dev.flotilla.simulation.world.Mark;
 import dev.flotilla.simulation.world.Topology;
 import dev.flotilla.simulation.world.World;
 import java.util.List;
@@ -13,34 +13,34 @@ import java.util.function.IntPredicate;
 record SiteFaults(World world, Operator operator, Nemesis nemesis) {
   void inject(Fault fault, int site) {
     switch (fault.kind()) {
-      case SITE_CUT -> cutOff(fault, site);
+      case SITE_CUT -> isolate(fault, site);
       case SITE_LINK_CUT -> {
-        world.marks().hitIf(site != fault.amount(), Mark.LINK_BETWEEN_SITES_CUT);
-        cut(fault, site, other -> other == fault.amount());
+        world.marks().hitIf(site != fault.amount(), CoverageMark.LINK_BETWEEN_SITES_CUT);
+        cutLinks(fault, site, other -> other == fault.amount());
       }
       case SITE_SLOW -> {
-        world.marks().hit(Mark.SITE_SLOWED);
-        world.network().distances().slow(site, fault.amount());
-        nemesis.later(fault, () -> world.network().distances().slow(site, 0));
+        world.marks().hit(CoverageMark.SITE_SLOWED);
+        world.network().distances().setSlowdown(site, fault.amount());
+        nemesis.afterDuration(fault, () -> world.network().distances().setSlowdown(site, 0));
       }
       case SITE_DEATH -> destroy(fault, site);
       default -> throw new IllegalArgumentException(fault + " is no fault of a site");
     }
   }
 
-  private void cutOff(Fault fault, int site) {
-    world.marks().hit(Mark.SITE_CUT_OFF);
-    cut(fault, site, _ -> true);
+  private void isolate(Fault fault, int site) {
+    world.marks().hit(CoverageMark.SITE_CUT_OFF);
+    cutLinks(fault, site, _ -> true);
   }
 
-  private void cut(Fault fault, int site, IntPredicate from) {
+  private void cutLinks(Fault fault, int site, IntPredicate otherSites) {
     Topology topology = world.topology();
     for (int inside : world.endpoints()) {
       for (int outside : world.endpoints()) {
         int other = topology.site(outside);
-        if (topology.site(inside) == site && other != site && from.test(other)) {
-          nemesis.cutFor(fault, inside, outside);
-          nemesis.cutFor(fault, outside, inside);
+        if (topology.site(inside) == site && other != site && otherSites.test(other)) {
+          nemesis.cutLinkDuring(fault, inside, outside);
+          nemesis.cutLinkDuring(fault, outside, inside);
         }
       }
     }
@@ -51,12 +51,12 @@ record SiteFaults(World world, Operator operator, Nemesis nemesis) {
         world.hosts().stream().filter(host -> world.topology().site(host.id()) == site).toList();
     List<Host> victims = machines.stream().filter(host -> !host.isOff()).toList();
     List<Host> spares = machines.stream().filter(host -> host.startCount() == 0).toList();
-    if (spares.size() < victims.size() || !operator.isAtRest() || !hasMajoritiesOutside(site)) {
-      cutOff(fault, site);
+    if (spares.size() < victims.size() || !operator.isSettled() || !hasMajoritiesOutside(site)) {
+      isolate(fault, site);
       return;
     }
-    world.marks().hit(Mark.SITE_DESTROYED);
-    victims.forEach(Host::die);
+    world.marks().hit(CoverageMark.SITE_DESTROYED);
+    victims.forEach(Host::destroy);
     // The spares join even after all faults have ended, because the groups would otherwise stay
     // under-replicated.
     world.afterMillis(

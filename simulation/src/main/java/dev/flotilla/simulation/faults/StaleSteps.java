@@ -27,11 +27,11 @@ record StaleSteps(World world, Consumer<Request> deliver) {
   static final long HEAD_START_NANOS = 8_000_000;
 
   private static final int GAP_MILLIS = 2;
-  private static final int MAX_ECHO_MILLIS = 150;
-  private static final int RENEWED_MILLIS = 20;
+  private static final int MAX_DUPLICATE_DELAY_MILLIS = 150;
+  private static final int LEASE_MILLIS = 20;
 
   private enum Sequence {
-    ECHO,
+    DUPLICATE_STEPS,
     ROLLBACK_AFTER_COMMIT,
     ABORT_BEFORE_COMMIT,
     ABORT_AFTER_RENEW,
@@ -40,7 +40,7 @@ record StaleSteps(World world, Consumer<Request> deliver) {
 
     static Sequence of(Attempt attempt) {
       return switch (Math.floorMod(attempt.getRandom(), 12)) {
-        case 0, 1, 2 -> ECHO;
+        case 0, 1, 2 -> DUPLICATE_STEPS;
         case 3, 4 -> ROLLBACK_AFTER_COMMIT;
         case 5 -> ABORT_BEFORE_COMMIT;
         case 6 -> ABORT_AFTER_RENEW;
@@ -51,7 +51,7 @@ record StaleSteps(World world, Consumer<Request> deliver) {
   }
 
   /** Sends the steps that should arrive before this Commit, and returns whether there are any. */
-  boolean overtake(Request commit) {
+  boolean sendBeforeCommit(Request commit) {
     Attempt attempt =
         Protobufs.parse(Command.parser(), commit.getCommand()).getCommit().getAttempt();
     Command abort =
@@ -70,7 +70,7 @@ record StaleSteps(World world, Consumer<Request> deliver) {
     return !steps.isEmpty();
   }
 
-  void afterAnswer(Request request) {
+  void afterResponse(Request request) {
     Command step = Protobufs.parse(Command.parser(), request.getCommand());
     Attempt attempt =
         switch (step.getOpCase()) {
@@ -80,24 +80,25 @@ record StaleSteps(World world, Consumer<Request> deliver) {
         };
     if (Sequence.of(attempt) == Sequence.ROLLBACK_AFTER_COMMIT && step.hasCommit()) {
       send(request, rollback(attempt), 0);
-    } else if (Sequence.of(attempt) == Sequence.ECHO && step.getLargeStep().getLeaseMillis() == 0) {
+    } else if (Sequence.of(attempt) == Sequence.DUPLICATE_STEPS
+        && step.getLargeStep().getLeaseMillis() == 0) {
       // Use the same delay for all steps of an attempt, because a duplicate Stage or Prepare (which
       // store the writes) has an effect only after the duplicate Lock.
       double exponent = Math.sqrt(new SplittableRandom(attempt.getRandom()).nextDouble());
-      send(request, step, Math.round(StrictMath.pow(MAX_ECHO_MILLIS, exponent)));
+      send(request, step, Math.round(StrictMath.pow(MAX_DUPLICATE_DELAY_MILLIS, exponent)));
     }
   }
 
-  private void send(Request toSameGroup, Command step, long afterMillis) {
+  private void send(Request template, Command step, long afterMillis) {
     world.afterMillis(
         afterMillis,
-        () -> deliver.accept(toSameGroup.toBuilder().setCommand(step.toByteString()).build()));
+        () -> deliver.accept(template.toBuilder().setCommand(step.toByteString()).build()));
   }
 
   private static Command lease(LargeStep.Kind kind, Attempt attempt) {
     return Command.newBuilder()
         .setLargeStep(
-            LargeStep.newBuilder().setKind(kind).setAttempt(attempt).setLeaseMillis(RENEWED_MILLIS))
+            LargeStep.newBuilder().setKind(kind).setAttempt(attempt).setLeaseMillis(LEASE_MILLIS))
         .build();
   }
 

@@ -1,7 +1,7 @@
 package dev.flotilla.simulation.faults;
 
 import dev.flotilla.proto.control.v1.Move;
-import dev.flotilla.simulation.control.Step;
+import dev.flotilla.simulation.control.MoveStep;
 import dev.flotilla.simulation.world.Topology;
 import java.util.List;
 
@@ -9,10 +9,10 @@ import java.util.List;
  * Specifies at which step of a move (slot migration) a fault is injected, and into which group: the
  * source, the target or the metadata group.
  *
- * @param answered whether the fault follows the step's response, rather than occurring while the
- *     request is in flight
+ * @param afterResponse whether the fault follows the step's response, rather than occurring while
+ *     the request is in flight
  */
-public record StepTarget(Step step, boolean answered, Side side) {
+public record StepTarget(MoveStep step, boolean afterResponse, Side side) {
   public enum Side {
     SOURCE,
     TARGET,
@@ -20,21 +20,21 @@ public record StepTarget(Step step, boolean answered, Side side) {
   }
 
   /** The number of distinct combinations of step, timing and side. */
-  public static final int COUNT = Step.values().length * 2 * Side.values().length;
+  public static final int COUNT = MoveStep.values().length * 2 * Side.values().length;
 
-  private static final List<Step> STEPS = List.of(Step.values());
+  private static final List<MoveStep> STEPS = List.of(MoveStep.values());
   private static final List<Side> SIDES = List.of(Side.values());
 
   /** Decodes the integer parameter of a fault, {@link Fault#amount}. */
-  public static StepTarget of(int amount) {
+  public static StepTarget decode(int amount) {
     return new StepTarget(
         STEPS.get(amount / 2 / SIDES.size()),
         amount % 2 == 1,
         SIDES.get(amount / 2 % SIDES.size()));
   }
 
-  public int amount() {
-    return (STEPS.indexOf(step) * SIDES.size() + SIDES.indexOf(side)) * 2 + (answered ? 1 : 0);
+  public int encode() {
+    return (STEPS.indexOf(step) * SIDES.size() + SIDES.indexOf(side)) * 2 + (afterResponse ? 1 : 0);
   }
 
   int group(Move move) {

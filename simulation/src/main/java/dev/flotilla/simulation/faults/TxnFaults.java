@@ -4,12 +4,12 @@ import dev.flotilla.proto.client.v1.ErrorCode;
 import dev.flotilla.proto.client.v1.Outcome;
 import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.client.v1.Request;
+import dev.flotilla.simulation.control.MoveStep;
 import dev.flotilla.simulation.control.SimulatedControlPlane;
-import dev.flotilla.simulation.control.Step;
 import dev.flotilla.simulation.faults.Fault.Kind;
 import dev.flotilla.simulation.world.Balancer;
+import dev.flotilla.simulation.world.CoverageMark;
 import dev.flotilla.simulation.world.Host;
-import dev.flotilla.simulation.world.Mark;
 import dev.flotilla.simulation.world.RequestFilter;
 import dev.flotilla.simulation.world.RouterProcess;
 import dev.flotilla.simulation.world.Topology;
@@ -50,113 +50,115 @@ public final class TxnFaults implements RequestFilter {
           .setMessage("the connection was lost")
           .build();
 
-  private record Armed(Fault fault, Nemesis nemesis) {}
+  private record ArmedFault(Fault fault, Nemesis nemesis) {}
 
   private final World world;
-  private final SimulatedControlPlane plane;
+  private final SimulatedControlPlane controlPlane;
   private final SplittableRandom random;
-  private final List<Armed> armed = new ArrayList<>();
-  private final StaleSteps stale;
-  private int troublePercent;
-  private long heldUntilNanos;
-  private boolean inReserve;
+  private final List<ArmedFault> armed = new ArrayList<>();
+  private final StaleSteps staleSteps;
+  private int faultPercent;
+  private long resolvesDelayedUntilNanos;
+  private boolean disksBelowReserve;
   private boolean healed;
 
-  public TxnFaults(World world, SimulatedControlPlane plane) {
-    this.plane = plane;
+  public TxnFaults(World world, SimulatedControlPlane controlPlane) {
+    this.controlPlane = controlPlane;
     this.world = world;
-    this.stale = new StaleSteps(world, this::arriveLate);
+    this.staleSteps = new StaleSteps(world, this::deliverLate);
     this.random = world.randomStream(24_000, 0);
   }
 
   void inject(Fault fault, Nemesis nemesis) {
     switch (fault.kind()) {
-      case COORDINATOR_DIES, COORDINATOR_STALLS -> armed.add(new Armed(fault, nemesis));
+      case COORDINATOR_DIES, COORDINATOR_STALLS -> armed.add(new ArmedFault(fault, nemesis));
       case TXN_TROUBLE -> {
-        troublePercent += fault.amount();
-        nemesis.later(fault, () -> troublePercent -= fault.amount());
+        faultPercent += fault.amount();
+        nemesis.afterDuration(fault, () -> faultPercent -= fault.amount());
       }
       case HASTY_RESOLVERS -> {
-        plane.startHastyResolvers(fault.amount());
-        nemesis.later(fault, plane::stopHastyResolvers);
+        controlPlane.startAggressiveResolvers(fault.amount());
+        nemesis.afterDuration(fault, controlPlane::stopAggressiveResolvers);
       }
       case RESOLVES_HELD_IN_MOVE ->
-          plane
-              .steps()
+          controlPlane
+              .stepInterceptor()
               .delayNext(
-                  Step.FREEZE,
+                  MoveStep.FREEZE,
                   BEFORE_FREEZE_NANOS,
                   () ->
-                      heldUntilNanos =
+                      resolvesDelayedUntilNanos =
                           world.timeline().nowNanos()
                               + BEFORE_FREEZE_NANOS
                               + fault.forMillis() * 1_000_000L);
       case DISKS_IN_RESERVE -> {
         long reserve = world.plan().limits().diskReserveBytes();
         setFreeBytes(reserve * 3 / 4);
-        nemesis.later(fault, () -> setFreeBytes(-1));
+        nemesis.afterDuration(fault, () -> setFreeBytes(-1));
       }
       default -> throw new IllegalArgumentException(fault + " is no fault of transactions");
     }
   }
 
   private void setFreeBytes(long bytes) {
-    inReserve = bytes >= 0;
+    disksBelowReserve = bytes >= 0;
     world.hosts().forEach(host -> host.setFreeBytes(bytes));
   }
 
   void heal() {
     healed = true;
-    inReserve = false;
-    troublePercent = 0;
+    disksBelowReserve = false;
+    faultPercent = 0;
     armed.clear();
     world.balancers().forEach(balancer -> balancer.process().suspend(0));
   }
 
   @Override
-  public void pass(
+  public void intercept(
       RouterProcess from,
       int node,
       Request.Builder request,
       Consumer<Reply> onReply,
       Consumer<Consumer<Reply>> send) {
-    TxnStep step = healed || world.isKeyspace(request.getGroup()) ? null : TxnStep.of(request);
+    TxnStep step = healed || world.isMvccGroup(request.getGroup()) ? null : TxnStep.of(request);
     if (step == null) {
       send.accept(onReply);
       return;
     }
-    Consumer<Reply> onAnswer =
+    Consumer<Reply> onResponse =
         reply -> {
-          checkRoom(step, node, reply);
+          checkDiskReserve(step, node, reply);
           if (reply.getOutcome() == Outcome.OUTCOME_APPLIED) {
-            if (troublePercent > 0 && TxnStep.LARGE.contains(step)) {
-              stale.afterAnswer(request.build());
+            if (faultPercent > 0 && TxnStep.LARGE.contains(step)) {
+              staleSteps.afterResponse(request.build());
             }
-            strikeBefore(step, true, from, () -> onReply.accept(reply));
+            triggerArmedFault(step, true, from, () -> onReply.accept(reply));
           } else {
             onReply.accept(reply);
           }
         };
-    strikeBefore(step, false, from, () -> disturb(step, from, request.build(), onAnswer, send));
+    triggerArmedFault(
+        step, false, from, () -> sendWithFaults(step, from, request.build(), onResponse, send));
   }
 
   /**
    * Kills or suspends the sender if a fault is armed for this step, and then runs the continuation
    * in the sender's process.
    */
-  private void strikeBefore(TxnStep step, boolean answered, RouterProcess sender, Runnable goOn) {
-    Armed due =
+  private void triggerArmedFault(
+      TxnStep step, boolean afterResponse, RouterProcess sender, Runnable continuation) {
+    ArmedFault due =
         armed.stream()
-            .filter(it -> it.fault.amount() == step.amount(answered))
+            .filter(it -> it.fault.amount() == step.encode(afterResponse))
             .findFirst()
             .orElse(null);
     if (due == null) {
-      goOn.run();
+      continuation.run();
       return;
     }
     armed.remove(due);
     boolean dies = due.fault.kind() == Kind.COORDINATOR_DIES;
-    world.marks().hit(dies ? step.death : Mark.COORDINATOR_STALLED);
+    world.marks().hit(dies ? step.crashMark : CoverageMark.COORDINATOR_STALLED);
     // Use a separate event, because a process must not be killed inside its own callback.
     world
         .timeline()
@@ -164,13 +166,13 @@ public final class TxnFaults implements RequestFilter {
             0,
             () -> {
               if (!healed && !sender.hasEnded()) {
-                strike(due, dies, sender);
+                killOrSuspend(due, dies, sender);
               }
-              sender.execute(goOn);
+              sender.execute(continuation);
             });
   }
 
-  private void strike(Armed due, boolean dies, RouterProcess sender) {
+  private void killOrSuspend(ArmedFault due, boolean dies, RouterProcess sender) {
     Fault fault = due.fault;
     if (Topology.isNode(sender.endpoint())) {
       Kind kind = dies ? Kind.KILL : Kind.PAUSE;
@@ -183,22 +185,24 @@ public final class TxnFaults implements RequestFilter {
     }
   }
 
-  private void disturb(
+  private void sendWithFaults(
       TxnStep step,
       RouterProcess from,
       Request request,
       Consumer<Reply> onReply,
       Consumer<Consumer<Reply>> send) {
-    long heldNanos = heldUntilNanos - world.timeline().nowNanos();
-    if (step.resolves() && heldNanos > 0) {
-      from.after(heldNanos, () -> send.accept(onReply));
-    } else if (step == TxnStep.SNAPSHOT && troublePercent > 0) {
+    long remainingDelayNanos = resolvesDelayedUntilNanos - world.timeline().nowNanos();
+    if (step.isResolve() && remainingDelayNanos > 0) {
+      from.after(remainingDelayNanos, () -> send.accept(onReply));
+    } else if (step == TxnStep.SNAPSHOT && faultPercent > 0) {
       // Spread out the per-group reads of a snapshot, because only then could it see a partial
       // transaction.
       from.after(random.nextLong(MAX_READ_DELAY_NANOS), () -> send.accept(onReply));
-    } else if (step == TxnStep.LARGE_COMMIT && troublePercent > 0 && stale.overtake(request)) {
+    } else if (step == TxnStep.LARGE_COMMIT
+        && faultPercent > 0
+        && staleSteps.sendBeforeCommit(request)) {
       from.after(StaleSteps.HEAD_START_NANOS, () -> send.accept(onReply));
-    } else if (random.nextInt(100) >= troublePercent) {
+    } else if (random.nextInt(100) >= faultPercent) {
       send.accept(onReply);
     } else {
       switch (random.nextInt(4)) {
@@ -211,7 +215,7 @@ public final class TxnFaults implements RequestFilter {
 
   private void leaveInDoubt(Request request, Consumer<Reply> onReply) {
     for (int copies = 1 + random.nextInt(2); copies > 0; copies--) {
-      world.afterMillis(delayMillis(), () -> arriveLate(request));
+      world.afterMillis(delayMillis(), () -> deliverLate(request));
     }
     onReply.accept(IN_DOUBT);
   }
@@ -220,12 +224,13 @@ public final class TxnFaults implements RequestFilter {
    * Delivers a delayed copy of a request to the current leader of the group that it was addressed
    * to.
    */
-  private void arriveLate(Request request) {
+  private void deliverLate(Request request) {
     Host leader = world.leader(request.getGroup());
     if (!healed && leader != null) {
-      world.marks().hit(Mark.TXN_STEP_CAME_LATE);
-      Balancer any = world.balancers().get(random.nextInt(world.balancers().size()));
-      any.send(leader.id(), request.toBuilder().setTimeoutMillis(LATE_TIMEOUT_MILLIS), _ -> {});
+      world.marks().hit(CoverageMark.TXN_STEP_CAME_LATE);
+      Balancer balancer = world.balancers().get(random.nextInt(world.balancers().size()));
+      balancer.send(
+          leader.id(), request.toBuilder().setTimeoutMillis(LATE_TIMEOUT_MILLIS), _ -> {});
     }
   }
 
@@ -237,17 +242,17 @@ public final class TxnFaults implements RequestFilter {
     return Math.round(StrictMath.pow(MAX_DELAY_MILLIS, StrictMath.pow(random.nextDouble(), 2)));
   }
 
-  private void checkRoom(TxnStep step, int node, Reply reply) {
-    if (!step.endsAttempt()) {
+  private void checkDiskReserve(TxnStep step, int node, Reply reply) {
+    if (!step.isCleanup()) {
       return;
     }
     world
         .marks()
         .hitIf(
-            inReserve && reply.getOutcome() == Outcome.OUTCOME_APPLIED,
-            Mark.ATTEMPT_ENDED_ON_FULL_DISK);
+            disksBelowReserve && reply.getOutcome() == Outcome.OUTCOME_APPLIED,
+            CoverageMark.ATTEMPT_ENDED_ON_FULL_DISK);
     if (reply.getError() == ErrorCode.ERROR_CODE_DISK_FULL
-        && world.host(node).leastFreeBytes() >= AMPLE_BYTES) {
+        && world.host(node).minFreeBytes() >= AMPLE_BYTES) {
       world.report(
           new Violation(
               "a disk's reserve serves to end transactions", "n" + node + " refuses " + step));

@@ -4,7 +4,7 @@ import dev.flotilla.proto.client.v1.ReadConsistency;
 import dev.flotilla.proto.client.v1.RequestOrBuilder;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Query;
-import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.CoverageMark;
 import dev.flotilla.simulation.world.Protobufs;
 import java.util.EnumSet;
 import java.util.List;
@@ -16,20 +16,20 @@ import org.jspecify.annotations.Nullable;
  * deletes the decision. Snapshot is a read-only transaction's read.
  */
 public enum TxnStep {
-  PREPARE(Mark.DIED_AT_PREPARE),
-  COMMIT(Mark.DIED_AT_COMMIT),
-  RESOLVE(Mark.DIED_AT_RESOLVE),
-  FORGET(Mark.DIED_AT_FORGET),
-  ABORT(Mark.DIED_AT_ABORT),
-  SNAPSHOT(Mark.DIED_AT_SNAPSHOT),
+  PREPARE(CoverageMark.DIED_AT_PREPARE),
+  COMMIT(CoverageMark.DIED_AT_COMMIT),
+  RESOLVE(CoverageMark.DIED_AT_RESOLVE),
+  FORGET(CoverageMark.DIED_AT_FORGET),
+  ABORT(CoverageMark.DIED_AT_ABORT),
+  SNAPSHOT(CoverageMark.DIED_AT_SNAPSHOT),
   /** A large transaction's Begin or Renew, which creates or extends its lease. */
-  LEASE(Mark.DIED_AT_LEASE),
-  LOCK(Mark.DIED_AT_LOCK),
+  LEASE(CoverageMark.DIED_AT_LEASE),
+  LOCK(CoverageMark.DIED_AT_LOCK),
   /** A large transaction stores a collection's new pages before it commits. */
-  STAGE(Mark.DIED_AT_STAGE),
-  LARGE_PREPARE(Mark.DIED_AT_LARGE_PREPARE),
-  LARGE_COMMIT(Mark.DIED_AT_LARGE_COMMIT),
-  LARGE_RESOLVE(Mark.DIED_AT_LARGE_RESOLVE);
+  STAGE(CoverageMark.DIED_AT_STAGE),
+  LARGE_PREPARE(CoverageMark.DIED_AT_LARGE_PREPARE),
+  LARGE_COMMIT(CoverageMark.DIED_AT_LARGE_COMMIT),
+  LARGE_RESOLVE(CoverageMark.DIED_AT_LARGE_RESOLVE);
 
   public static final List<TxnStep> ORDINARY = List.copyOf(EnumSet.range(PREPARE, SNAPSHOT));
 
@@ -42,27 +42,27 @@ public enum TxnStep {
    * The number of {@link Fault#amount} values that encode an ordinary step. Each step has two:
    * before its request is sent, and when its response arrives.
    */
-  public static final int AMOUNTS = 2 * ORDINARY.size();
+  public static final int ORDINARY_ENCODINGS = 2 * ORDINARY.size();
 
-  final Mark death;
+  final CoverageMark crashMark;
 
-  TxnStep(Mark death) {
-    this.death = death;
+  TxnStep(CoverageMark crashMark) {
+    this.crashMark = crashMark;
   }
 
-  public int amount(boolean answered) {
-    return 2 * ordinal() + (answered ? 1 : 0);
+  public int encode(boolean afterResponse) {
+    return 2 * ordinal() + (afterResponse ? 1 : 0);
   }
 
-  boolean resolves() {
+  boolean isResolve() {
     return this == RESOLVE || this == LARGE_RESOLVE;
   }
 
   /**
    * Returns whether this step removes locks or decisions, or is a prerequisite for removing them.
    */
-  boolean endsAttempt() {
-    return resolves() || this == FORGET || this == ABORT;
+  boolean isCleanup() {
+    return isResolve() || this == FORGET || this == ABORT;
   }
 
   /**

@@ -36,12 +36,12 @@ final class BurstClients {
 
   private final World world;
   private final SplittableRandom random;
-  private final List<SimulatedPort> ports;
+  private final List<SimulatedRedisPort> ports;
   private final List<Client> clients = new ArrayList<>();
-  private int bursts;
-  private int keys;
+  private int burstCount;
+  private int keyCount;
 
-  BurstClients(World world, SplittableRandom random, List<SimulatedPort> ports) {
+  BurstClients(World world, SplittableRandom random, List<SimulatedRedisPort> ports) {
     this.world = world;
     this.random = random;
     this.ports = ports;
@@ -56,7 +56,7 @@ final class BurstClients {
     while (clients.size() < CLIENTS) {
       clients.add(new Client());
     }
-    SimulatedPort port = ports.get((bursts++ / BURSTS_PER_BALANCER) % ports.size());
+    SimulatedRedisPort port = ports.get((burstCount++ / BURSTS_PER_BALANCER) % ports.size());
     for (Client client : clients) {
       if (!client.isBusy) {
         client.send(port);
@@ -65,7 +65,7 @@ final class BurstClients {
   }
 
   private String newKey() {
-    return "burst:" + ++keys;
+    return "burst:" + ++keyCount;
   }
 
   private final class Client {
@@ -73,7 +73,7 @@ final class BurstClients {
     private final Counter second = new Counter();
     private boolean isBusy;
 
-    void send(SimulatedPort port) {
+    void send(SimulatedRedisPort port) {
       // A MULTI waits until an unknown outcome is resolved, whereas a pipeline reports it to the
       // client.
       boolean isMulti = random.nextBoolean();
@@ -116,7 +116,7 @@ final class BurstClients {
      * Returns the INCR command, and occasionally makes the balancer briefly reject all writes of
      * the key.
      */
-    String increment(SimulatedPort port) {
+    String increment(SimulatedRedisPort port) {
       if (random.nextInt(INCREMENTS_PER_REFUSAL) == 0) {
         port.refuseWrites(key, REFUSAL_NANOS);
       }

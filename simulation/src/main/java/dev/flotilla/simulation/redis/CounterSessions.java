@@ -1,6 +1,6 @@
 package dev.flotilla.simulation.redis;
 
-import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.CoverageMark;
 import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
 import java.util.ArrayList;
@@ -22,7 +22,7 @@ import java.util.stream.Stream;
  * only increase, so each reply reveals how stale it is.
  */
 final class CounterSessions {
-  private static final long BOUND_NANOS = 100_000_000;
+  private static final long MAX_STALENESS_NANOS = 100_000_000;
   private static final int SESSIONS = 6;
   private static final int COUNTERS = 4;
   private static final int MAX_PAUSE_MILLIS = 60;
@@ -31,15 +31,15 @@ final class CounterSessions {
    * A script that only reads. Because a script could write, the balancer runs it speculatively on
    * an unconfirmed cached record.
    */
-  private static final String PEEK = "EVAL return^redis.call('GET',KEYS[1]) 1 ";
+  private static final String GET_SCRIPT = "EVAL return^redis.call('GET',KEYS[1]) 1 ";
 
   /**
    * A read whose key is too long to be cached, which sends all reads of its pipeline to the
    * leaders.
    */
-  private static final String TOO_LONG = "GET " + "x".repeat(5_000);
+  private static final String UNCACHEABLE_GET = "GET " + "x".repeat(5_000);
 
-  private enum Promise {
+  private enum Guarantee {
     STALE,
     FRESH,
     /** The value is up to date, and no other increment returns the same value. */
@@ -52,7 +52,7 @@ final class CounterSessions {
     /**
      * The highest value returned to any client, keyed by the time at which it was first returned.
      */
-    final NavigableMap<Long, Long> told = new TreeMap<>(Map.of(Long.MIN_VALUE, 0L));
+    final NavigableMap<Long, Long> observed = new TreeMap<>(Map.of(Long.MIN_VALUE, 0L));
 
     final Set<Long> increments = new TreeSet<>();
 
@@ -60,17 +60,17 @@ final class CounterSessions {
       this.key = key;
     }
 
-    long toldBefore(long nanos) {
-      return Objects.requireNonNull(told.lowerEntry(nanos)).getValue();
+    long maxObservedBefore(long nanos) {
+      return Objects.requireNonNull(observed.lowerEntry(nanos)).getValue();
     }
   }
 
   private final World world;
   private final SplittableRandom random;
-  private final Function<Boolean, SimulatedPort.Link> connect;
+  private final Function<Boolean, SimulatedRedisPort.Connection> connect;
   private final List<Counter> shared = new ArrayList<>();
   private final List<Session> sessions = new ArrayList<>();
-  private int keys;
+  private int keyCount;
 
   /**
    * Creates the workload.
@@ -78,7 +78,9 @@ final class CounterSessions {
    * @param connect opens a connection; its argument says whether reads may be stale
    */
   CounterSessions(
-      World world, SplittableRandom random, Function<Boolean, SimulatedPort.Link> connect) {
+      World world,
+      SplittableRandom random,
+      Function<Boolean, SimulatedRedisPort.Connection> connect) {
     this.world = world;
     this.random = random;
     this.connect = connect;
@@ -86,21 +88,21 @@ final class CounterSessions {
   }
 
   private Counter newCounter() {
-    return new Counter("count:" + ++keys);
+    return new Counter("count:" + ++keyCount);
   }
 
   boolean isIdle() {
-    return sessions.stream().allMatch(session -> session.open == 0);
+    return sessions.stream().allMatch(session -> session.inFlight == 0);
   }
 
   /** Starts an operation on a random connection, unless that connection is busy. */
   void begin() {
-    sessions.removeIf(session -> session.hasFailed && session.open == 0);
+    sessions.removeIf(session -> session.hasFailed && session.inFlight == 0);
     if (sessions.size() < SESSIONS) {
       sessions.add(new Session(random.nextInt(4) > 0));
     }
     Session session = pick(sessions);
-    if (session.open == 0) {
+    if (session.inFlight == 0) {
       session.begin();
     }
   }
@@ -110,8 +112,8 @@ final class CounterSessions {
   }
 
   private final class Session {
-    private final SimulatedPort.Link link;
-    private final Promise reads;
+    private final SimulatedRedisPort.Connection connection;
+    private final Guarantee readGuarantee;
     private final Map<String, Long> seen = new TreeMap<>();
 
     /**
@@ -120,7 +122,7 @@ final class CounterSessions {
      */
     private final Counter own = newCounter();
 
-    private int open;
+    private int inFlight;
 
     /**
      * Whether a command has failed. The session is then discarded, because a write with an unknown
@@ -129,8 +131,8 @@ final class CounterSessions {
     private boolean hasFailed;
 
     Session(boolean readsStale) {
-      link = connect.apply(readsStale);
-      reads = readsStale ? Promise.STALE : Promise.FRESH;
+      connection = connect.apply(readsStale);
+      readGuarantee = readsStale ? Guarantee.STALE : Guarantee.FRESH;
     }
 
     void begin() {
@@ -140,27 +142,35 @@ final class CounterSessions {
       List<Counter> both = List.of(one, other);
       switch (random.nextInt(20)) {
         case 0, 16 ->
-            ask(List.of("INCR " + one.key), List.of(one), Promise.INCREMENT, () -> get(one));
+            sendAndCheck(
+                List.of("INCR " + one.key), List.of(one), Guarantee.INCREMENT, () -> get(one));
         case 1 ->
-            ask(
+            sendAndCheck(
                 List.of("MULTI", "INCR " + one.key, "INCR " + other.key, "EXEC"),
                 both,
-                Promise.INCREMENT,
+                Guarantee.INCREMENT,
                 () -> get(other));
-        case 2 -> ask(List.of(PEEK + one.key), List.of(one), Promise.FRESH, () -> get(one));
-        case 3 -> send(List.of("WATCH " + one.key), _ -> later(() -> raiseWatched(one)));
+        case 2 ->
+            sendAndCheck(
+                List.of(GET_SCRIPT + one.key), List.of(one), Guarantee.FRESH, () -> get(one));
+        case 3 -> send(List.of("WATCH " + one.key), _ -> afterPause(() -> incrementWatched(one)));
         case 4, 5 -> setOwn();
         case 6, 7, 8 ->
-            ask(List.of("MGET " + one.key + " " + other.key), both, reads, () -> get(one));
+            sendAndCheck(
+                List.of("MGET " + one.key + " " + other.key), both, readGuarantee, () -> get(one));
         case 9, 10, 11, 12 -> get(pick(sessions).own);
         case 17, 18, 19 ->
-            ask(List.of(TOO_LONG, "GET " + one.key), List.of(one), reads, () -> get(one));
+            sendAndCheck(
+                List.of(UNCACHEABLE_GET, "GET " + one.key),
+                List.of(one),
+                readGuarantee,
+                () -> get(one));
         default -> get(one);
       }
     }
 
     private void get(Counter counter) {
-      ask(List.of("GET " + counter.key), List.of(counter), reads, () -> {});
+      sendAndCheck(List.of("GET " + counter.key), List.of(counter), readGuarantee, () -> {});
     }
 
     private void setOwn() {
@@ -168,40 +178,45 @@ final class CounterSessions {
       send(
           List.of("SET " + own.key + " " + value),
           _ -> {
-            learn(own, value);
+            recordValue(own, value);
             get(own);
           });
     }
 
-    private void raiseWatched(Counter counter) {
-      Runnable raise =
+    private void incrementWatched(Counter counter) {
+      Runnable increment =
           () -> {
             long value = seen.getOrDefault(counter.key, 0L) + 1;
             send(
                 List.of("MULTI", "SET " + counter.key + " " + value, "EXEC"),
                 reply -> {
                   if (!reply.equals("null")) {
-                    world.marks().hitIf(reads == Promise.STALE, Mark.STALE_SESSION_RAISED_BY_WATCH);
-                    requireNew(counter, value);
-                    learn(counter, value);
+                    world
+                        .marks()
+                        .hitIf(
+                            readGuarantee == Guarantee.STALE,
+                            CoverageMark.STALE_SESSION_RAISED_BY_WATCH);
+                    requireUniqueIncrement(counter, value);
+                    recordValue(counter, value);
                   }
                 });
           };
-      ask(List.of("GET " + counter.key), List.of(counter), Promise.FRESH, raise);
+      sendAndCheck(List.of("GET " + counter.key), List.of(counter), Guarantee.FRESH, increment);
     }
 
-    private void later(Runnable step) {
-      open++;
+    private void afterPause(Runnable step) {
+      inFlight++;
       world.afterMillis(
           random.nextInt(MAX_PAUSE_MILLIS),
           () -> {
-            open--;
+            inFlight--;
             step.run();
           });
     }
 
     /** Sends the commands, and checks the counter values in the last reply. */
-    private void ask(List<String> lines, List<Counter> counters, Promise promise, Runnable next) {
+    private void sendAndCheck(
+        List<String> lines, List<Counter> counters, Guarantee guarantee, Runnable next) {
       long began = world.timeline().nowNanos();
       send(
           lines,
@@ -209,53 +224,53 @@ final class CounterSessions {
             String[] values = reply.replaceAll("[\\[\\]]", "").split(", ", -1);
             for (int i = 0; i < counters.size(); i++) {
               long value = values[i].equals("null") ? 0 : Long.parseLong(values[i]);
-              check(lines, counters.get(i), value, promise, began);
-              learn(counters.get(i), value);
+              check(lines, counters.get(i), value, guarantee, began);
+              recordValue(counters.get(i), value);
             }
             next.run();
           });
     }
 
     private void check(
-        List<String> lines, Counter counter, long value, Promise promise, long began) {
-      String what =
+        List<String> lines, Counter counter, long value, Guarantee guarantee, long began) {
+      String description =
           "%s at %d ns gave %d for %s".formatted(lines.getLast(), began, value, counter.key);
       if (value < seen.getOrDefault(counter.key, 0L)) {
-        throw new Violation("a connection reads its own writes, and never goes back", what);
+        throw new Violation("a connection reads its own writes, and never goes back", description);
       }
-      if (value < counter.toldBefore(began - BOUND_NANOS)) {
-        throw new Violation("no read is older than the bound", what);
+      if (value < counter.maxObservedBefore(began - MAX_STALENESS_NANOS)) {
+        throw new Violation("no read is older than the bound", description);
       }
-      if (value < counter.toldBefore(began)) {
-        if (promise != Promise.STALE) {
-          throw new Violation("only plain reads at the second port may be stale", what);
+      if (value < counter.maxObservedBefore(began)) {
+        if (guarantee != Guarantee.STALE) {
+          throw new Violation("only plain reads at the second port may be stale", description);
         }
-        world.marks().hit(Mark.STALE_SESSION_READ_OLD_VALUE);
+        world.marks().hit(CoverageMark.STALE_SESSION_READ_OLD_VALUE);
       }
-      if (promise == Promise.INCREMENT) {
-        requireNew(counter, value);
+      if (guarantee == Guarantee.INCREMENT) {
+        requireUniqueIncrement(counter, value);
       }
     }
 
-    private void requireNew(Counter counter, long value) {
+    private void requireUniqueIncrement(Counter counter, long value) {
       if (!counter.increments.add(value)) {
         throw new Violation("no update is lost", counter.key + " was twice raised to " + value);
       }
     }
 
-    private void learn(Counter counter, long value) {
+    private void recordValue(Counter counter, long value) {
       seen.put(counter.key, value);
-      if (value > counter.toldBefore(Long.MAX_VALUE)) {
-        counter.told.put(world.timeline().nowNanos(), value);
+      if (value > counter.maxObservedBefore(Long.MAX_VALUE)) {
+        counter.observed.put(world.timeline().nowNanos(), value);
       }
     }
 
     private void send(List<String> lines, Consumer<String> onLastReply) {
-      open++;
-      link.send(
+      inFlight++;
+      connection.send(
           lines,
           replies -> {
-            open--;
+            inFlight--;
             List<String> texts = replies.stream().map(RedisText::of).toList();
             world.trace().event(0, "counter", lines.size(), replies.size(), texts.hashCode());
             hasFailed =

@@ -17,7 +17,7 @@ final class DatabaseSizeClient {
 
   private final World world;
   private final SplittableRandom random;
-  private final List<SimulatedPort> ports;
+  private final List<SimulatedRedisPort> ports;
   private boolean idle = true;
   private int nextKey;
 
@@ -30,7 +30,7 @@ final class DatabaseSizeClient {
   /** The number of keys in writes with an unknown outcome, which may take effect at any time. */
   private int uncertainKeys;
 
-  DatabaseSizeClient(World world, SplittableRandom random, List<SimulatedPort> ports) {
+  DatabaseSizeClient(World world, SplittableRandom random, List<SimulatedRedisPort> ports) {
     this.world = world;
     this.random = random;
     this.ports = ports;
@@ -50,7 +50,7 @@ final class DatabaseSizeClient {
     } else if (choice < 8) {
       write();
     } else {
-      count();
+      checkSize();
     }
   }
 
@@ -67,7 +67,7 @@ final class DatabaseSizeClient {
           } else if (!reply.startsWith("-TRYAGAIN") && !reply.startsWith("-LOADING")) {
             uncertainKeys += KEYS_PER_WRITE;
           }
-          count();
+          checkSize();
         });
   }
 
@@ -77,11 +77,11 @@ final class DatabaseSizeClient {
         reply -> {
           unflushedKeys = reply.equals("OK") ? 0 : unflushedKeys + certainKeys;
           certainKeys = 0;
-          count();
+          checkSize();
         });
   }
 
-  private void count() {
+  private void checkSize() {
     send(
         "DBSIZE",
         reply -> {
@@ -89,11 +89,11 @@ final class DatabaseSizeClient {
             return;
           }
           long size = Long.parseLong(reply);
-          int most = certainKeys + unflushedKeys + uncertainKeys;
-          if (size < certainKeys || size > most) {
+          int maxSize = certainKeys + unflushedKeys + uncertainKeys;
+          if (size < certainKeys || size > maxSize) {
             throw new Violation(
                 "DBSIZE is exact for a database's only client",
-                "expected " + certainKeys + " to " + most + ", got " + size);
+                "expected " + certainKeys + " to " + maxSize + ", got " + size);
           }
         });
   }
@@ -101,15 +101,16 @@ final class DatabaseSizeClient {
   /** Sends a command through a random balancer. The reply is empty if the connection broke. */
   private void send(String command, Consumer<String> onReply) {
     idle = false;
-    SimulatedPort.Link link = ports.get(random.nextInt(ports.size())).connectForLong(false);
-    link.send(
+    SimulatedRedisPort.Connection connection =
+        ports.get(random.nextInt(ports.size())).connectLongLived(false);
+    connection.send(
         List.of(SELECT),
         selected -> {
           if (selected.isEmpty() || !RedisText.of(selected.getFirst()).equals("OK")) {
             idle = true;
             return;
           }
-          link.send(
+          connection.send(
               List.of(command),
               replies -> {
                 String reply = replies.isEmpty() ? "" : RedisText.of(replies.getFirst());

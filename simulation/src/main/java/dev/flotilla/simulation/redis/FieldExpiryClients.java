@@ -27,11 +27,11 @@ import java.util.stream.Stream;
  * new hashes, and never read the old ones again.
  */
 final class FieldExpiryClients {
-  private static final int MAX_OPEN = 6;
+  private static final int MAX_IN_FLIGHT = 6;
   private static final int FIELDS_PER_HASH = 60;
   private static final int MAX_TTL_MILLIS = 400;
   private static final long NEVER = Long.MAX_VALUE;
-  private static final Pattern COUNTED = Pattern.compile(".*?(\\w+), (\\d+), \\[([^\\]]*)]]");
+  private static final Pattern EXEC_REPLY = Pattern.compile(".*?(\\w+), (\\d+), \\[([^\\]]*)]]");
 
   private static final class Field {
     final String name;
@@ -39,7 +39,7 @@ final class FieldExpiryClients {
 
     // The times at which a reply first showed the field as written, and as expired.
     long writtenNanos = NEVER;
-    long goneNanos = NEVER;
+    long expiredNanos = NEVER;
 
     Field(String name, long deadlineMillis) {
       this.name = name;
@@ -57,18 +57,18 @@ final class FieldExpiryClients {
 
   private final World world;
   private final SplittableRandom random;
-  private final List<SimulatedPort> ports;
+  private final List<SimulatedRedisPort> ports;
   private final List<Hash> hashes = new ArrayList<>();
-  private int open;
+  private int inFlight;
 
-  FieldExpiryClients(World world, SplittableRandom random, List<SimulatedPort> ports) {
+  FieldExpiryClients(World world, SplittableRandom random, List<SimulatedRedisPort> ports) {
     this.world = world;
     this.random = random;
     this.ports = ports;
   }
 
   boolean isIdle() {
-    return open == 0;
+    return inFlight == 0;
   }
 
   Stream<String> keys() {
@@ -76,8 +76,8 @@ final class FieldExpiryClients {
   }
 
   void begin() {
-    ports.forEach(SimulatedPort::reclaimFields);
-    if (open >= MAX_OPEN) {
+    ports.forEach(SimulatedRedisPort::reclaimFields);
+    if (inFlight >= MAX_IN_FLIGHT) {
       return;
     }
     if (hashes.isEmpty() || hashes.getLast().fields.size() >= FIELDS_PER_HASH) {
@@ -89,7 +89,7 @@ final class FieldExpiryClients {
     long began = now();
     switch (random.nextInt(10)) {
       case 0, 1 -> write(hashes.getLast());
-      case 2, 3 -> prolong(hash, field);
+      case 2, 3 -> extendTtl(hash, field);
       case 4 ->
           send(
               _ -> {},
@@ -129,7 +129,7 @@ final class FieldExpiryClients {
    * Extends or removes a field's TTL, racing with its expiry. If the command succeeds, no client
    * may have seen the field as expired.
    */
-  private void prolong(Hash hash, Field field) {
+  private void extendTtl(Hash hash, Field field) {
     long deadline =
         hash.mayPersist ? NEVER : HostClock.wallMillisAt(now()) + random.nextInt(MAX_TTL_MILLIS);
     String command =
@@ -181,7 +181,7 @@ final class FieldExpiryClients {
    * returns the field names.
    */
   private static List<String> checkCounts(String reply) {
-    Matcher replies = COUNTED.matcher(reply);
+    Matcher replies = EXEC_REPLY.matcher(reply);
     if (!replies.matches()
         || namesIn(replies.group(3)).size() != Integer.parseInt(replies.group(2))) {
       throw new Violation("HLEN agrees with HGETALL", reply);
@@ -201,15 +201,15 @@ final class FieldExpiryClients {
   }
 
   private void observe(Field field, boolean isPresent, long beganNanos) {
-    if (isPresent && field.goneNanos < beganNanos) {
+    if (isPresent && field.expiredNanos < beganNanos) {
       throw new Violation("no expired field returns", field.name);
     }
     if (isPresent) {
       field.writtenNanos = Math.min(field.writtenNanos, now());
     } else if (field.writtenNanos < beganNanos) {
-      field.goneNanos = Math.min(field.goneNanos, now());
+      field.expiredNanos = Math.min(field.expiredNanos, now());
     }
-    if (field.goneNanos != NEVER && field.deadlineMillis > latestClockMillis()) {
+    if (field.expiredNanos != NEVER && field.deadlineMillis > maxClockMillis()) {
       throw new Violation("no field expires before its deadline", field.name);
     }
   }
@@ -218,9 +218,9 @@ final class FieldExpiryClients {
    * Returns an upper bound for all groups' clocks. The bound includes a margin, because a group's
    * clock also follows its leader's monotonic clock, which may run slightly fast.
    */
-  private long latestClockMillis() {
+  private long maxClockMillis() {
     return world.hosts().stream()
-            .mapToLong(host -> host.clock().latestWallMillis())
+            .mapToLong(host -> host.clock().maxWallMillis())
             .max()
             .orElseThrow()
         + now() / 10_000_000;
@@ -232,7 +232,7 @@ final class FieldExpiryClients {
    */
   Stream<String> unreclaimed(List<StateMachine> leaders) {
     if (!hashes.isEmpty()) {
-      ports.forEach(SimulatedPort::reclaimFields);
+      ports.forEach(SimulatedRedisPort::reclaimFields);
     }
     return keys()
         .filter(key -> leaders.stream().anyMatch(leader -> storesDeadlines(leader, key)))
@@ -255,14 +255,14 @@ final class FieldExpiryClients {
   }
 
   private void send(Consumer<String> onSuccess, String... lines) {
-    open++;
+    inFlight++;
     ports
         .get(random.nextInt(ports.size()))
         .connect()
-        .ask(
+        .sendForLastReply(
             List.of(lines),
             reply -> {
-              open--;
+              inFlight--;
               if (reply.startsWith("-ERR") && !reply.contains("without MULTI")) {
                 throw new Violation(
                     "commands on fields succeed", List.of(lines) + " gave " + reply);

@@ -1,6 +1,6 @@
 package dev.flotilla.simulation.redis;
 
-import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.CoverageMark;
 import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
 import java.util.ArrayList;
@@ -22,26 +22,26 @@ final class HotKeyClients {
    * The time limit for a large job. Shorter than the timeout after which abandoned locks are
    * released, so that lock cleanup cannot hide a deadlock.
    */
-  private static final int JOB_MILLIS = 1_500;
+  private static final int JOB_TIMEOUT_MILLIS = 1_500;
 
-  private static final int OTHER_KEY_MILLIS = 100;
+  private static final int OTHER_KEY_TIMEOUT_MILLIS = 100;
   private static final int PAUSE_MILLIS = 50;
 
   private final World world;
   private final SplittableRandom random;
-  private final List<SimulatedPort> ports;
+  private final List<SimulatedRedisPort> ports;
   private int writers;
-  private int open;
+  private int inFlight;
   private int rounds;
 
-  HotKeyClients(World world, SplittableRandom random, List<SimulatedPort> ports) {
+  HotKeyClients(World world, SplittableRandom random, List<SimulatedRedisPort> ports) {
     this.world = world;
     this.random = random;
     this.ports = ports;
   }
 
   boolean isIdle() {
-    return open == 0 && writers == 0;
+    return inFlight == 0 && writers == 0;
   }
 
   /**
@@ -53,18 +53,20 @@ final class HotKeyClients {
       return;
     }
     if (++rounds % 5 == 0) {
-      abandon(ports.getFirst(), "left" + rounds + ":");
+      disconnectDuringJob(ports.getFirst(), "left" + rounds + ":");
       return;
     }
     String prefix = rounds % 2 == 0 ? "{hot}" : "hot:";
-    for (SimulatedPort port : ports) {
+    for (SimulatedRedisPort port : ports) {
       List<String> job = new ArrayList<>();
       IntStream.range(0, LargeJobClients.KEYS).forEach(i -> job.add("INCR " + prefix + i));
       Collections.shuffle(job, random);
       job.addFirst("MULTI");
       job.add("EXEC");
-      require(port, job, JOB_MILLIS, "a large job finishes under constant writes");
-      require(port, List.of("INCR cold"), OTHER_KEY_MILLIS, "a large job delays no other key");
+      requireSuccessWithin(
+          port, job, JOB_TIMEOUT_MILLIS, "a large job finishes under constant writes");
+      requireSuccessWithin(
+          port, List.of("INCR cold"), OTHER_KEY_TIMEOUT_MILLIS, "a large job delays no other key");
     }
     // Every third round has no small writes, so that its jobs read what earlier jobs have written.
     for (writers = 0; writers < WRITERS && rounds % 3 != 0; writers++) {
@@ -76,19 +78,19 @@ final class HotKeyClients {
    * Closes a connection during a large job, and checks that the job still completes. Otherwise a
    * client with a short timeout could never make progress.
    */
-  private void abandon(SimulatedPort port, String prefix) {
-    SimulatedPort.Link link = port.connectForLong(false);
-    open++;
-    link.ask(List.of(LargeJobClients.setAll(prefix)), _ -> {});
-    port.atNextLargeStep(link::close);
+  private void disconnectDuringJob(SimulatedRedisPort port, String prefix) {
+    SimulatedRedisPort.Connection connection = port.connectLongLived(false);
+    inFlight++;
+    connection.sendForLastReply(List.of(LargeJobClients.setAll(prefix)), _ -> {});
+    port.atNextLargeStep(connection::close);
     world.afterMillis(
-        OTHER_KEY_MILLIS,
+        OTHER_KEY_TIMEOUT_MILLIS,
         () ->
-            port.connectForLong(false)
-                .ask(
+            port.connectLongLived(false)
+                .sendForLastReply(
                     List.of("GET " + prefix + 0),
                     value -> {
-                      open--;
+                      inFlight--;
                       if (!value.equals("1")) {
                         throw new Violation(
                             "a large job outlives its connection", prefix + "0 is " + value);
@@ -96,17 +98,17 @@ final class HotKeyClients {
                     }));
   }
 
-  private void write(SimulatedPort port, String prefix) {
-    String one = prefix + random.nextInt(LargeJobClients.KEYS);
+  private void write(SimulatedRedisPort port, String prefix) {
+    String key = prefix + random.nextInt(LargeJobClients.KEYS);
     String line =
         random.nextBoolean()
-            ? "SET " + one + " 1"
-            : "MSET hot:%s 1 %s 1".formatted(random.nextInt(LargeJobClients.KEYS), one);
-    port.connectForLong(false)
-        .ask(
+            ? "SET " + key + " 1"
+            : "MSET hot:%s 1 %s 1".formatted(random.nextInt(LargeJobClients.KEYS), key);
+    port.connectLongLived(false)
+        .sendForLastReply(
             List.of(line),
             _ -> {
-              if (open > 0) {
+              if (inFlight > 0) {
                 write(port, prefix);
               } else {
                 writers--;
@@ -114,18 +116,19 @@ final class HotKeyClients {
             });
   }
 
-  private void require(SimulatedPort port, List<String> lines, int withinMillis, String rule) {
+  private void requireSuccessWithin(
+      SimulatedRedisPort port, List<String> lines, int withinMillis, String rule) {
     List<String> reply = new ArrayList<>();
     int pauseMillis = random.nextInt(PAUSE_MILLIS);
-    open++;
+    inFlight++;
     world.afterMillis(
         pauseMillis,
         () ->
-            port.connectForLong(false)
-                .ask(
+            port.connectLongLived(false)
+                .sendForLastReply(
                     lines,
                     last -> {
-                      open--;
+                      inFlight--;
                       reply.add(last);
                     }));
     world.afterMillis(
@@ -134,7 +137,7 @@ final class HotKeyClients {
           if (reply.isEmpty() || reply.getFirst().startsWith("-")) {
             throw new Violation(rule, lines + " gave " + reply);
           }
-          world.marks().hitIf(lines.size() > 1, Mark.LARGE_JOB_FINISHED_UNDER_WRITES);
+          world.marks().hitIf(lines.size() > 1, CoverageMark.LARGE_JOB_FINISHED_UNDER_WRITES);
         });
   }
 }

@@ -1,7 +1,7 @@
 package dev.flotilla.simulation.redis;
 
 import dev.flotilla.raft.fsm.StateMachine;
-import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.CoverageMark;
 import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
 import java.util.ArrayList;
@@ -34,38 +34,38 @@ final class LargeJobClients {
 
   private final World world;
   private final SplittableRandom random;
-  private final Supplier<SimulatedPort> ports;
+  private final Supplier<SimulatedRedisPort> ports;
   private final List<String> overwritten = new ArrayList<>();
 
   /** The database of each experiment, by the prefix of its keys. */
   private final Map<String, Integer> databases = new LinkedHashMap<>();
 
   private int experiments;
-  private int open;
+  private int inFlight;
 
   /**
    * The number of keys known to exist in {@link #COUNTED_DATABASE}, where no key is ever deleted.
    */
   private int knownKeys;
 
-  LargeJobClients(World world, SplittableRandom random, Supplier<SimulatedPort> ports) {
+  LargeJobClients(World world, SplittableRandom random, Supplier<SimulatedRedisPort> ports) {
     this.world = world;
     this.random = random;
     this.ports = ports;
   }
 
   boolean isIdle() {
-    return open == 0;
+    return inFlight == 0;
   }
 
   void begin() {
     if (isIdle()) {
       String prefix = random.nextBoolean() ? "{" + ++experiments + "}" : ++experiments + ":";
       if (random.nextBoolean()) {
-        createOnce(prefix);
-        countOnceVisible(prefix, 0);
+        raceToCreate(prefix);
+        pollUntilVisible(prefix, 0);
       } else {
-        new Rescue(prefix).begin();
+        new PersistRace(prefix).begin();
       }
     }
   }
@@ -101,11 +101,11 @@ final class LargeJobClients {
   }
 
   /** Starts two jobs that race to create the keys. The loser's transaction ends without a write. */
-  private void createOnce(String prefix) {
+  private void raceToCreate(String prefix) {
     databases.put(prefix, COUNTED_DATABASE);
     List<String> replies = new ArrayList<>();
     for (int i = 0; i < 2; i++) {
-      ask(
+      send(
           COUNTED_DATABASE,
           List.of(setAll(prefix).replace("MSET", "MSETNX")),
           reply -> {
@@ -121,24 +121,24 @@ final class LargeJobClients {
    * Polls until one key is visible, and then checks that reads, KEYS and DBSIZE include all keys of
    * the job.
    */
-  private void countOnceVisible(String prefix, int polls) {
+  private void pollUntilVisible(String prefix, int polls) {
     // The MGET loads all keys into a balancer's cache.
 
-    ask(
+    send(
         COUNTED_DATABASE,
         List.of(polls % 3 == 0 ? getAll(prefix) : "GET " + prefix + random.nextInt(KEYS)),
         value -> {
           if (value.equals("1")) {
-            count(prefix);
+            checkAllVisible(prefix);
           } else if (polls < MAX_POLLS) {
-            later(polls, () -> countOnceVisible(prefix, polls + 1));
+            afterBackoff(polls, () -> pollUntilVisible(prefix, polls + 1));
           }
         });
   }
 
-  private void count(String prefix) {
+  private void checkAllVisible(String prefix) {
     knownKeys += KEYS;
-    ask(
+    send(
         COUNTED_DATABASE,
         List.of(getAll(prefix)),
         values -> {
@@ -146,7 +146,7 @@ final class LargeJobClients {
             throw new Violation("a read has all of a committed transaction", values);
           }
         });
-    ask(
+    send(
         COUNTED_DATABASE,
         List.of("KEYS " + prefix + "*"),
         keys -> {
@@ -154,7 +154,7 @@ final class LargeJobClients {
             throw new Violation("a listing has all of a committed transaction", keys);
           }
         });
-    ask(
+    send(
         COUNTED_DATABASE,
         List.of("DBSIZE"),
         size -> {
@@ -166,14 +166,14 @@ final class LargeJobClients {
   }
 
   /** An experiment in which a large job removes a key's TTL at about the time the key expires. */
-  private final class Rescue {
+  private final class PersistRace {
     private final String prefix;
     private final String key;
-    private boolean isAnswered;
-    private boolean isRescued;
-    private @Nullable String missedBy;
+    private boolean hasReply;
+    private boolean isPersisted;
+    private @Nullable String readThatMissed;
 
-    Rescue(String prefix) {
+    PersistRace(String prefix) {
       this.prefix = prefix;
       this.key = prefix + "due";
     }
@@ -181,26 +181,26 @@ final class LargeJobClients {
     void begin() {
       databases.put(prefix, EXPIRING_DATABASE);
       int ttlMillis = 1 + random.nextInt(MAX_TTL_MILLIS);
-      ask(
+      send(
           EXPIRING_DATABASE,
           List.of("SET " + key + " 1 PX " + ttlMillis),
           set -> {
             if (set.equals("OK")) {
               long dueNanos = world.timeline().nowNanos() + ttlMillis * 1_000_000L;
-              ask(
+              send(
                   EXPIRING_DATABASE,
                   List.of("MULTI", "PERSIST " + key, setAll(prefix), "EXEC"),
                   reply -> {
-                    isAnswered = true;
+                    hasReply = true;
                     if (reply.endsWith("OK]")) {
                       overwrite(prefix + 0);
                     }
-                    isRescued = reply.equals("[1, OK]");
+                    isPersisted = reply.equals("[1, OK]");
                     world
                         .marks()
                         .hitIf(
-                            isRescued && world.timeline().nowNanos() > dueNanos,
-                            Mark.KEY_DUE_UNDER_INTENT);
+                            isPersisted && world.timeline().nowNanos() > dueNanos,
+                            CoverageMark.KEY_DUE_UNDER_INTENT);
                     poll(0);
                   });
               poll(0);
@@ -210,19 +210,20 @@ final class LargeJobClients {
 
     private void poll(int polls) {
       String read = (random.nextInt(3) == 0 ? "KEYS " + key + "*" : "GET " + key);
-      ask(
+      send(
           EXPIRING_DATABASE,
           List.of(read),
           reply -> {
-            if (missedBy == null && (reply.equals("null") || reply.equals("[]"))) {
-              missedBy = read;
+            if (readThatMissed == null && (reply.equals("null") || reply.equals("[]"))) {
+              readThatMissed = read;
             }
-            if (isRescued && missedBy != null) {
+            if (isPersisted && readThatMissed != null) {
               throw new Violation(
-                  "an expired key stays absent", missedBy + " missed a key that PERSIST found");
+                  "an expired key stays absent",
+                  readThatMissed + " missed a key that PERSIST found");
             }
-            if (!isAnswered && missedBy == null && polls < MAX_POLLS) {
-              later(polls, () -> poll(polls + 1));
+            if (!hasReply && readThatMissed == null && polls < MAX_POLLS) {
+              afterBackoff(polls, () -> poll(polls + 1));
             }
           });
     }
@@ -233,7 +234,7 @@ final class LargeJobClients {
    * of the job's requests has restored the job's value.
    */
   private void overwrite(String key) {
-    ask(
+    send(
         EXPIRING_DATABASE,
         List.of("SET " + key + " 2"),
         set -> {
@@ -243,7 +244,7 @@ final class LargeJobClients {
         });
     if (overwritten.size() > 2) {
       String earlier = overwritten.removeFirst();
-      ask(
+      send(
           EXPIRING_DATABASE,
           List.of("GET " + earlier),
           value -> {
@@ -257,25 +258,25 @@ final class LargeJobClients {
   /**
    * Schedules the next poll. The backoff grows slowly, because most jobs take a few milliseconds.
    */
-  private void later(int polls, Runnable task) {
-    open++;
+  private void afterBackoff(int polls, Runnable task) {
+    inFlight++;
     world.afterMillis(
         polls / 3,
         () -> {
-          open--;
+          inFlight--;
           task.run();
         });
   }
 
-  private void ask(int database, List<String> lines, Consumer<String> onLastReply) {
-    open++;
+  private void send(int database, List<String> lines, Consumer<String> onLastReply) {
+    inFlight++;
     ports
         .get()
-        .connectForLong(false)
-        .ask(
+        .connectLongLived(false)
+        .sendForLastReply(
             Stream.concat(Stream.of("SELECT " + database), lines.stream()).toList(),
             reply -> {
-              open--;
+              inFlight--;
               onLastReply.accept(reply);
             });
   }

@@ -2,7 +2,7 @@ package dev.flotilla.simulation.redis;
 
 import dev.flotilla.redis.pubsub.EventFlags;
 import dev.flotilla.redis.resp.Reply;
-import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.CoverageMark;
 import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
 import java.util.ArrayList;
@@ -25,22 +25,22 @@ import java.util.stream.Stream;
 final class ListeningSessions {
 
   private static final int LISTENERS = 3;
-  private static final int MAX_OPEN = 8;
+  private static final int MAX_IN_FLIGHT = 8;
 
   /** The number of not yet created keys among which a listener picks one to read and track. */
   private static final int READ_AHEAD = 6;
 
   private static final EventFlags FLAGS = Objects.requireNonNull(EventFlags.parse("Es"));
   private static final String KEY_EVENTS = "__keyevent@0__:sadd";
-  private static final String NEWS = "news";
-  private static final List<String> SHARDED = List.of("shard:a", "shard:b", "shard:c");
+  private static final String PLAIN_CHANNEL = "news";
+  private static final List<String> SHARD_CHANNELS = List.of("shard:a", "shard:b", "shard:c");
   private static final Pattern KEY = Pattern.compile("item:(\\d+)");
 
   private static final class Item {
     final String key;
     final long beganNanos;
     final List<String> channels = new ArrayList<>(List.of(KEY_EVENTS));
-    long answeredNanos = Long.MAX_VALUE;
+    long ackedNanos = Long.MAX_VALUE;
     boolean isRefused;
 
     Item(String key, long beganNanos) {
@@ -51,47 +51,47 @@ final class ListeningSessions {
 
   private final World world;
   private final SplittableRandom random;
-  private final List<SimulatedPort> ports;
+  private final List<SimulatedRedisPort> ports;
   private final List<Item> items = new ArrayList<>();
   private final List<Listener> listeners = new ArrayList<>();
-  private int open;
+  private int inFlight;
 
   /**
    * Creates the workload.
    *
    * @param ports a live view of the running balancers' Redis servers
    */
-  ListeningSessions(World world, SplittableRandom random, List<SimulatedPort> ports) {
+  ListeningSessions(World world, SplittableRandom random, List<SimulatedRedisPort> ports) {
     this.world = world;
     this.random = random;
     this.ports = ports;
   }
 
   boolean isIdle() {
-    return open == 0;
+    return inFlight == 0;
   }
 
   void begin() {
-    follow();
-    SimulatedPort port = pick(ports);
-    if (open >= MAX_OPEN || !port.notifies(FLAGS)) {
+    pollListeners();
+    SimulatedRedisPort port = pick(ports);
+    if (inFlight >= MAX_IN_FLIGHT || !port.ensureNotifications(FLAGS)) {
       return;
     }
     if (listeners.size() < LISTENERS) {
-      listeners.add(new Listener(port.connectToListen()));
+      listeners.add(new Listener(port.connectWithTracking()));
     }
-    pick(listeners).act();
-    announce(port.connect());
+    pick(listeners).subscribeOrRead();
+    publishItem(port.connect());
   }
 
-  private void follow() {
-    listeners.forEach(Listener::hearAll);
-    listeners.removeIf(listener -> listener.link.isBroken());
+  private void pollListeners() {
+    listeners.forEach(Listener::processPushes);
+    listeners.removeIf(listener -> listener.connection.isBroken());
   }
 
-  List<String> unheard() {
-    follow();
-    return listeners.stream().flatMap(Listener::unheard).limit(5).toList();
+  List<String> missingNotifications() {
+    pollListeners();
+    return listeners.stream().flatMap(Listener::missingNotifications).limit(5).toList();
   }
 
   private <T> T pick(List<T> all) {
@@ -102,14 +102,16 @@ final class ListeningSessions {
     return world.timeline().nowNanos();
   }
 
-  private void announce(SimulatedPort.Link link) {
+  private void publishItem(SimulatedRedisPort.Connection connection) {
     Item item = new Item("item:" + items.size(), now());
     items.add(item);
     List<String> lines = new ArrayList<>(List.of("SADD " + item.key + " x"));
-    for (String channel : Stream.concat(Stream.of(NEWS), SHARDED.stream()).toList()) {
+    for (String channel :
+        Stream.concat(Stream.of(PLAIN_CHANNEL), SHARD_CHANNELS.stream()).toList()) {
       if (random.nextInt(3) == 0) {
         item.channels.add(channel);
-        lines.add((SHARDED.contains(channel) ? "S" : "") + "PUBLISH " + channel + " " + item.key);
+        lines.add(
+            (SHARD_CHANNELS.contains(channel) ? "S" : "") + "PUBLISH " + channel + " " + item.key);
       }
     }
     if (lines.size() > 1) {
@@ -117,11 +119,11 @@ final class ListeningSessions {
       lines.add("EXEC");
     }
     send(
-        link,
+        connection,
         lines,
         reply -> {
           item.isRefused = reply.startsWith("-") && !reply.startsWith("-TIMEOUT");
-          item.answeredNanos = reply.startsWith("-") ? Long.MAX_VALUE : now();
+          item.ackedNanos = reply.startsWith("-") ? Long.MAX_VALUE : now();
         });
   }
 
@@ -129,12 +131,13 @@ final class ListeningSessions {
    * Sends the commands and passes on the last reply. A broken connection is reported as a TIMEOUT
    * error.
    */
-  private void send(SimulatedPort.Link link, List<String> lines, Consumer<String> onLastReply) {
-    open++;
-    link.send(
+  private void send(
+      SimulatedRedisPort.Connection connection, List<String> lines, Consumer<String> onLastReply) {
+    inFlight++;
+    connection.send(
         lines,
         replies -> {
-          open--;
+          inFlight--;
           String last =
               replies.size() < lines.size() ? "-TIMEOUT" : RedisText.of(replies.getLast());
           world.trace().event(0, "listener", lines.size(), replies.size(), last.hashCode());
@@ -143,51 +146,52 @@ final class ListeningSessions {
   }
 
   private final class Listener {
-    private final SimulatedPort.Link link;
+    private final SimulatedRedisPort.Connection connection;
     private final Map<String, Long> subscribedNanos = new TreeMap<>();
 
     /** The received messages, each as the channel and the key separated by a space. */
-    private final Set<String> heard = new TreeSet<>();
+    private final Set<String> received = new TreeSet<>();
 
     /**
      * The items that this listener has cached as absent, and for which no invalidation has arrived.
      */
-    private final Set<Integer> copies = new TreeSet<>();
+    private final Set<Integer> cachedAsAbsent = new TreeSet<>();
 
-    private int handled;
+    private int processedPushes;
     private boolean isBusy;
 
-    Listener(SimulatedPort.Link link) {
-      this.link = link;
+    Listener(SimulatedRedisPort.Connection connection) {
+      this.connection = connection;
     }
 
-    void act() {
+    void subscribeOrRead() {
       if (isBusy) {
         return;
       }
-      String channel = random.nextBoolean() ? pick(SHARDED) : pick(List.of(NEWS, KEY_EVENTS));
+      String channel =
+          random.nextBoolean() ? pick(SHARD_CHANNELS) : pick(List.of(PLAIN_CHANNEL, KEY_EVENTS));
       int number = items.size() + random.nextInt(READ_AHEAD);
       if (!subscribedNanos.containsKey(channel)) {
-        String line = (SHARDED.contains(channel) ? "S" : "") + "SUBSCRIBE " + channel;
-        ask(line, _ -> subscribedNanos.put(channel, now()));
+        String line = (SHARD_CHANNELS.contains(channel) ? "S" : "") + "SUBSCRIBE " + channel;
+        request(line, _ -> subscribedNanos.put(channel, now()));
       } else {
-        ask(
+        request(
             "SCARD item:" + number,
             reply -> {
               if (reply.equals("0")) {
-                copies.add(number);
+                cachedAsAbsent.add(number);
               }
             });
       }
     }
 
-    private void ask(String line, Consumer<String> onSuccess) {
+    private void request(String line, Consumer<String> onSuccess) {
       isBusy = true;
       send(
-          link,
+          connection,
           List.of(line),
           reply -> {
-            hearUpTo(link.pushesBeforeReply);
+            processPushesUpTo(connection.pushesBeforeReply);
             isBusy = false;
             if (!reply.startsWith("-")) {
               onSuccess.accept(reply);
@@ -199,38 +203,44 @@ final class ListeningSessions {
      * Processes the received pushes, unless a reply is pending. A push may have been sent after
      * that reply, and must then be processed after it.
      */
-    void hearAll() {
-      hearUpTo(isBusy ? handled : link.pushes.size());
+    void processPushes() {
+      processPushesUpTo(isBusy ? processedPushes : connection.pushes.size());
     }
 
-    private void hearUpTo(int pushes) {
-      for (; handled < pushes; handled++) {
-        hear(((Reply.Push) link.pushes.get(handled)).items().stream().map(RedisText::of).toList());
+    private void processPushesUpTo(int pushes) {
+      for (; processedPushes < pushes; processedPushes++) {
+        receive(
+            ((Reply.Push) connection.pushes.get(processedPushes))
+                .items().stream().map(RedisText::of).toList());
       }
     }
 
-    private void hear(List<String> push) {
-      List<Integer> named =
+    private void receive(List<String> push) {
+      List<Integer> itemNumbers =
           KEY.matcher(push.getLast()).results().map(key -> Integer.valueOf(key.group(1))).toList();
       if (!push.getFirst().equals("invalidate")) {
-        named.forEach(number -> hear(push.get(1), items.get(number)));
+        itemNumbers.forEach(number -> receive(push.get(1), items.get(number)));
       } else if (push.getLast().equals("null")) {
-        world.marks().hit(Mark.REDIS_COPIES_FORGOTTEN);
-        copies.clear();
+        world.marks().hit(CoverageMark.REDIS_COPIES_FORGOTTEN);
+        cachedAsAbsent.clear();
       } else {
-        world.marks().hitIf(copies.removeAll(named), Mark.REDIS_COPY_INVALIDATED);
+        world
+            .marks()
+            .hitIf(cachedAsAbsent.removeAll(itemNumbers), CoverageMark.REDIS_COPY_INVALIDATED);
       }
     }
 
-    private void hear(String channel, Item item) {
-      world.marks().hit(Mark.REDIS_MESSAGE_HEARD);
+    private void receive(String channel, Item item) {
+      world.marks().hit(CoverageMark.REDIS_MESSAGE_HEARD);
       String message = channel + " " + item.key;
-      if (item.isRefused || !item.channels.contains(channel) || !heard.add(message)) {
+      if (item.isRefused || !item.channels.contains(channel) || !received.add(message)) {
         throw new Violation("a message comes once, and only if it was published", message);
       }
       // Keyspace notifications for different keys are unordered.
       List<String> overtaken =
-          channel.equals(KEY_EVENTS) ? List.of() : owed(channel, item.beganNanos).toList();
+          channel.equals(KEY_EVENTS)
+              ? List.of()
+              : missingMessages(channel, item.beganNanos).toList();
       if (!overtaken.isEmpty()) {
         throw new Violation("a channel has no gap", message + " came before " + overtaken);
       }
@@ -240,22 +250,22 @@ final class ListeningSessions {
      * Returns the messages that were published after the subscription and acknowledged before the
      * given time, but have not arrived.
      */
-    private Stream<String> owed(String channel, long nanos) {
+    private Stream<String> missingMessages(String channel, long nanos) {
       long since = subscribedNanos.getOrDefault(channel, Long.MAX_VALUE);
       return items.stream()
-          .filter(item -> item.beganNanos > since && item.answeredNanos < nanos)
+          .filter(item -> item.beganNanos > since && item.ackedNanos < nanos)
           .filter(item -> item.channels.contains(channel))
           .map(item -> channel + " " + item.key)
-          .filter(message -> !heard.contains(message));
+          .filter(message -> !received.contains(message));
     }
 
-    Stream<String> unheard() {
+    Stream<String> missingNotifications() {
       return Stream.concat(
           subscribedNanos.keySet().stream()
-              .flatMap(channel -> owed(channel, Long.MAX_VALUE))
+              .flatMap(channel -> missingMessages(channel, Long.MAX_VALUE))
               .map(message -> "a subscriber lacks " + message),
-          copies.stream()
-              .filter(it -> it < items.size() && items.get(it).answeredNanos < Long.MAX_VALUE)
+          cachedAsAbsent.stream()
+              .filter(it -> it < items.size() && items.get(it).ackedNanos < Long.MAX_VALUE)
               .map(it -> "a tracking client keeps an old copy of item:" + it));
     }
   }

@@ -19,7 +19,7 @@ final class RedisText {
   /** Splits a line into arguments at spaces. Within an argument, {@code ^} stands for a space. */
   static List<ByteString> command(String line) {
     return Stream.of(line.split(" ", -1))
-        .map(word -> word.startsWith("~") ? word + PADDING : word.replace('^', ' '))
+        .map(argument -> argument.startsWith("~") ? argument + PADDING : argument.replace('^', ' '))
         .map(ByteString::copyFromUtf8)
         .toList();
   }
@@ -39,7 +39,7 @@ final class RedisText {
    * RedisModel}.
    */
   static String of(Reply reply) {
-    return switch (Reply.in(RespVersion.RESP2, reply)) {
+    return switch (Reply.forVersion(RespVersion.RESP2, reply)) {
       case Reply.Status status -> status.text().toStringUtf8();
       case Reply.Failure failure -> "-" + failure.text().toStringUtf8();
       case Reply.Int number -> String.valueOf(number.value());

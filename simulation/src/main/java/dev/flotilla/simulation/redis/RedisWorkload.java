@@ -7,9 +7,9 @@ import dev.flotilla.raft.fsm.StateMachine;
 import dev.flotilla.redis.view.RedisKeys;
 import dev.flotilla.simulation.check.StateAudits;
 import dev.flotilla.simulation.check.TxnChecker;
-import dev.flotilla.simulation.redis.Shelf.Sent;
+import dev.flotilla.simulation.redis.RedisKeySet.SentStep;
+import dev.flotilla.simulation.world.CoverageMark;
 import dev.flotilla.simulation.world.Host;
-import dev.flotilla.simulation.world.Mark;
 import dev.flotilla.simulation.world.RouterProcess;
 import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
@@ -43,36 +43,36 @@ public final class RedisWorkload {
 
   private final World world;
   private final SplittableRandom random;
-  private final RedisSteps steps;
-  private final List<SimulatedPort> ports = new ArrayList<>();
-  private final List<Shelf> shelves = new ArrayList<>();
+  private final RedisStepGenerator generator;
+  private final List<SimulatedRedisPort> ports = new ArrayList<>();
+  private final List<RedisKeySet> keySets = new ArrayList<>();
   private final CounterSessions counters;
   private final ListeningSessions listeners;
   private final StalledPipelines stalled;
   private final DatabaseSizeClient sizes;
-  private final LargeJobClients observers;
+  private final LargeJobClients largeJobs;
   private final HotKeyClients hotKeys;
   private final FieldExpiryClients fields;
   private final BurstClients bursts;
-  private SimulatedPort.Jobs jobs = SimulatedPort.Jobs.ORDINARY;
-  private Supplier<List<TxnChecker.Decided>> decided = List::of;
+  private SimulatedRedisPort.JobMode jobMode = SimulatedRedisPort.JobMode.ORDINARY;
+  private Supplier<List<TxnChecker.DecidedCommit>> decidedCommits = List::of;
   private int connections;
-  private boolean readsOrdinarily;
+  private boolean bypassesCache;
   private boolean sendsOnlyBursts;
 
   public RedisWorkload(World world, SplittableRandom random) {
     this.world = world;
     this.random = random;
-    this.steps = new RedisSteps(random.split());
+    this.generator = new RedisStepGenerator(random.split());
     this.counters =
         new CounterSessions(
             world,
             world.randomStream(26_101, 0),
-            stale -> ports.get(random.nextInt(ports.size())).connectForLong(stale));
+            stale -> ports.get(random.nextInt(ports.size())).connectLongLived(stale));
     this.listeners = new ListeningSessions(world, world.randomStream(26_102, 0), ports);
     this.stalled = new StalledPipelines(world, world.randomStream(26_103, 0));
     this.sizes = new DatabaseSizeClient(world, world.randomStream(26_104, 0), ports);
-    this.observers =
+    this.largeJobs =
         new LargeJobClients(
             world, world.randomStream(26_105, 0), () -> ports.get(random.nextInt(ports.size())));
     this.hotKeys = new HotKeyClients(world, world.randomStream(26_106, 0), ports);
@@ -81,8 +81,8 @@ public final class RedisWorkload {
   }
 
   /** Sends all reads to the leaders instead of the cache. Must be called before the first read. */
-  public void readOrdinarily() {
-    readsOrdinarily = true;
+  public void bypassCache() {
+    bypassesCache = true;
   }
 
   /**
@@ -90,50 +90,53 @@ public final class RedisWorkload {
    * command.
    */
   public void useLargeJobs(TxnChecker checker, boolean onlyHotKeys) {
-    jobs = onlyHotKeys ? SimulatedPort.Jobs.LARGE_WITHOUT_FAULTS : SimulatedPort.Jobs.LARGE;
-    decided = checker::decided;
+    jobMode =
+        onlyHotKeys
+            ? SimulatedRedisPort.JobMode.LARGE_WITHOUT_FAULTS
+            : SimulatedRedisPort.JobMode.LARGE;
+    decidedCommits = checker::decidedCommits;
   }
 
   /** Starts a round of the {@link HotKeyClients} or the {@link LargeJobClients}. */
   public void observeLargeJobs() {
-    followRestarts();
-    if (jobs == SimulatedPort.Jobs.LARGE_WITHOUT_FAULTS) {
+    refreshPorts();
+    if (jobMode == SimulatedRedisPort.JobMode.LARGE_WITHOUT_FAULTS) {
       hotKeys.begin();
     } else {
-      observers.begin();
+      largeJobs.begin();
     }
   }
 
   /** Returns the first few Commit commands of large jobs that were applied after the given time. */
   public List<Command> largeCommitsAfter(long nanos) {
-    return decided.get().stream()
+    return decidedCommits.get().stream()
         .filter(it -> it.atNanos() > nanos && it.commit().getCommit().getLarge())
         .limit(LATE_COMMITS)
-        .map(TxnChecker.Decided::commit)
+        .map(TxnChecker.DecidedCommit::commit)
         .toList();
   }
 
   /** Makes one of the {@link CounterSessions} read or increment a counter. */
-  public void count() {
-    followRestarts();
+  public void runCounterOperation() {
+    refreshPorts();
     counters.begin();
   }
 
   /** Makes the {@link ListeningSessions} subscribe, read or publish. */
-  public void announce() {
-    followRestarts();
+  public void runListenerOperation() {
+    refreshPorts();
     listeners.begin();
   }
 
   /** Makes the {@link DatabaseSizeClient} change or count its keys. */
   public void countKeys() {
-    followRestarts();
+    refreshPorts();
     sizes.begin();
   }
 
   /** Makes one of the {@link FieldExpiryClients} send a command. */
   public void useExpiringFields() {
-    followRestarts();
+    refreshPorts();
     fields.begin();
   }
 
@@ -147,7 +150,7 @@ public final class RedisWorkload {
 
   /** Makes the {@link BurstClients} write. */
   public void sendBurst() {
-    followRestarts();
+    refreshPorts();
     bursts.begin();
   }
 
@@ -155,61 +158,63 @@ public final class RedisWorkload {
    * Describes the messages and invalidations that clients have yet to receive, and the expired hash
    * fields that balancers have yet to delete.
    */
-  public List<String> unheard() {
-    return Stream.concat(listeners.unheard().stream(), fields.unreclaimed(leaders())).toList();
+  public List<String> pendingBackgroundWork() {
+    return Stream.concat(listeners.missingNotifications().stream(), fields.unreclaimed(leaders()))
+        .toList();
   }
 
   /** Opens a connection, and sends either a pipeline or a WATCH followed by a MULTI. */
   public void begin() {
-    followRestarts();
+    refreshPorts();
     if (connections == MAX_CONNECTIONS
         || sendsOnlyBursts
-        || jobs == SimulatedPort.Jobs.LARGE_WITHOUT_FAULTS) {
+        || jobMode == SimulatedRedisPort.JobMode.LARGE_WITHOUT_FAULTS) {
       return;
     }
-    SimulatedPort.Link link = ports.get(random.nextInt(ports.size())).connect();
-    if (shelves.isEmpty() || shelves.getLast().isFull()) {
-      shelves.add(new Shelf(shelves.size()));
-      send(link, shelves.getLast(), List.of(steps.fill(shelves.getLast())));
+    SimulatedRedisPort.Connection connection = ports.get(random.nextInt(ports.size())).connect();
+    if (keySets.isEmpty() || keySets.getLast().isFull()) {
+      keySets.add(new RedisKeySet(keySets.size()));
+      send(connection, keySets.getLast(), List.of(generator.fill(keySets.getLast())));
       return;
     }
-    Shelf shelf = shelves.getLast();
+    RedisKeySet keySet = keySets.getLast();
     int kind = random.nextInt(20);
     if (kind == 0) {
-      exchange(link, steps.expiringList(shelf), _ -> {});
+      exchange(connection, generator.expiringList(keySet), _ -> {});
       stalled.begin(ports.get(random.nextInt(ports.size())));
     } else if (kind < 4) {
-      watchAndWrite(link, shelf);
+      watchAndWrite(connection, keySet);
     } else {
       int length = kind < 12 ? 1 : 2 + random.nextInt(MAX_PIPELINE - 1);
-      send(link, shelf, Stream.generate(() -> draw(shelf)).limit(length).toList());
+      send(connection, keySet, Stream.generate(() -> generateStep(keySet)).limit(length).toList());
     }
   }
 
-  private RedisStep draw(Shelf shelf) {
-    return jobs == SimulatedPort.Jobs.LARGE && random.nextInt(5) == 0
-        ? steps.drawLarge(shelf)
-        : steps.draw(shelf);
+  private RedisStep generateStep(RedisKeySet keySet) {
+    return jobMode == SimulatedRedisPort.JobMode.LARGE && random.nextInt(5) == 0
+        ? generator.generateLarge(keySet)
+        : generator.generate(keySet);
   }
 
-  private void followRestarts() {
+  private void refreshPorts() {
     for (int i = 0; i < world.balancers().size(); i++) {
       RouterProcess process = world.balancers().get(i).process();
       if (i < ports.size() && ports.get(i).process.hasEnded()) {
-        ports.remove(i).breakLinks();
+        ports.remove(i).breakConnections();
       } else if (i < ports.size()) {
         continue;
       }
       ports.add(
           i,
-          new SimulatedPort(
-              world, process, MAX_VALUE_BYTES, readsOrdinarily, jobs, random.split()));
+          new SimulatedRedisPort(
+              world, process, MAX_VALUE_BYTES, bypassesCache, jobMode, random.split()));
     }
   }
 
-  private void exchange(SimulatedPort.Link link, List<String> lines, Consumer<List<String>> done) {
+  private void exchange(
+      SimulatedRedisPort.Connection connection, List<String> lines, Consumer<List<String>> done) {
     connections++;
-    link.send(
+    connection.send(
         lines,
         replies -> {
           connections--;
@@ -219,21 +224,22 @@ public final class RedisWorkload {
         });
   }
 
-  private void send(SimulatedPort.Link link, Shelf shelf, List<RedisStep> pipeline) {
-    List<Sent> sent = new ArrayList<>();
-    pipeline.forEach(step -> sent.add(shelf.add(step, world.timeline().nowNanos(), sent)));
+  private void send(
+      SimulatedRedisPort.Connection connection, RedisKeySet keySet, List<RedisStep> pipeline) {
+    List<SentStep> sent = new ArrayList<>();
+    pipeline.forEach(step -> sent.add(keySet.add(step, world.timeline().nowNanos(), sent)));
     List<String> lines = pipeline.stream().flatMap(step -> step.lines().stream()).toList();
     exchange(
-        link,
+        connection,
         lines,
         replies -> {
           int end = 0;
           boolean refused = false;
-          for (Sent step : sent) {
+          for (SentStep step : sent) {
             end += step.step.lines().size();
             if (end <= replies.size()) {
               String reply = replies.get(end - 1);
-              answered(step, reply);
+              recordReply(step, reply);
               if (refused && !step.refused) {
                 throw new Violation(
                     "nothing takes effect behind a refused command", lines + " gave " + replies);
@@ -244,14 +250,14 @@ public final class RedisWorkload {
         });
   }
 
-  private void answered(Sent step, String reply) {
+  private void recordReply(SentStep step, String reply) {
     if (reply.startsWith("-TIMEOUT")) {
-      world.marks().hit(Mark.REDIS_TIMEOUT);
+      world.marks().hit(CoverageMark.REDIS_TIMEOUT);
     } else if (reply.startsWith("-TRYAGAIN")
         || reply.startsWith("-LOADING")
         || reply.startsWith("-EXECABORT")
         || reply.startsWith("-OOM")) {
-      world.marks().hit(Mark.REDIS_REFUSED);
+      world.marks().hit(CoverageMark.REDIS_REFUSED);
       step.refused = true;
     } else {
       step.reply = reply;
@@ -265,42 +271,43 @@ public final class RedisWorkload {
    * created and deleted again, so the key may also be absent, unless it already had that value
    * before the WATCH.
    */
-  private void watchAndWrite(SimulatedPort.Link link, Shelf shelf) {
-    String watched = steps.pick(shelf.strings);
-    RedisStep write = RedisSteps.multi(List.of(steps.set(steps.pick(shelf.strings))));
+  private void watchAndWrite(SimulatedRedisPort.Connection connection, RedisKeySet keySet) {
+    String watched = generator.pick(keySet.strings);
+    RedisStep write =
+        RedisStepGenerator.multi(List.of(generator.set(generator.pick(keySet.strings))));
     exchange(
-        link,
+        connection,
         List.of("GET " + watched, "WATCH " + watched, "GET " + watched),
         read -> {
           if (read.size() < 3
               || read.stream().anyMatch(it -> it.startsWith("-"))
-              || shelf.isFull()) {
+              || keySet.isFull()) {
             return;
           }
-          boolean wasThere = read.getFirst().equals(read.getLast());
+          boolean hadValueBeforeWatch = read.getFirst().equals(read.getLast());
           RedisStep exec =
               new RedisStep(
                   RedisStep.Kind.WRITE,
                   write.lines(),
                   model ->
                       read.getLast().equals(String.valueOf(model.get(watched)))
-                              || (!wasThere && model.get(watched) == null)
+                              || (!hadValueBeforeWatch && model.get(watched) == null)
                           ? write.effect().apply(model)
                           : "the watched key " + watched + " is no longer " + read.getLast(),
                   List.of());
-          Sent sent = shelf.add(exec, world.timeline().nowNanos(), List.of());
+          SentStep sent = keySet.add(exec, world.timeline().nowNanos(), List.of());
           exchange(
-              link,
+              connection,
               exec.lines(),
               replies -> {
                 if (replies.size() < exec.lines().size()) {
                   return;
                 }
                 if (replies.getLast().equals("null")) {
-                  world.marks().hit(Mark.REDIS_WATCH_BROKEN);
+                  world.marks().hit(CoverageMark.REDIS_WATCH_BROKEN);
                   sent.refused = true;
                 } else {
-                  answered(sent, replies.getLast());
+                  recordReply(sent, replies.getLast());
                 }
               });
         });
@@ -311,23 +318,23 @@ public final class RedisWorkload {
    * still has a command queued or running.
    */
   public boolean isIdle() {
-    followRestarts();
+    refreshPorts();
     return connections == 0
         && counters.isIdle()
         && listeners.isIdle()
         && stalled.isIdle()
         && sizes.isIdle()
-        && observers.isIdle()
+        && largeJobs.isIdle()
         && hotKeys.isIdle()
         && fields.isIdle()
         && bursts.isIdle()
-        && ports.stream().allMatch(SimulatedPort::isIdle);
+        && ports.stream().allMatch(SimulatedRedisPort::isIdle);
   }
 
   private List<StateMachine> leaders() {
     List<StateMachine> leaders = new ArrayList<>();
     for (int group : world.groups()) {
-      Host leader = world.isKeyspace(group) ? null : world.leader(group);
+      Host leader = world.isMvccGroup(group) ? null : world.leader(group);
       StateMachine machine = leader == null ? null : leader.stateMachine(group);
       if (machine != null) {
         leaders.add(machine);
@@ -343,7 +350,9 @@ public final class RedisWorkload {
     SlotTable last = world.balancers().getFirst().router().slots();
     for (String key : check(leaders(), "at the end", now, now)) {
       int slot = Slots.of(RedisKeys.of(0, ByteString.copyFromUtf8(key)));
-      world.marks().hitIf(first.groupOf(slot) != last.groupOf(slot), Mark.PARTS_IN_MOVED_SLOT);
+      world
+          .marks()
+          .hitIf(first.groupOf(slot) != last.groupOf(slot), CoverageMark.PARTS_IN_MOVED_SLOT);
     }
   }
 
@@ -354,7 +363,7 @@ public final class RedisWorkload {
   public void checkRestored(Collection<StateMachine> groups, long beganNanos, long endedNanos) {
     List<String> withParts =
         check(groups, "restored from the cut that began at " + beganNanos, beganNanos, endedNanos);
-    world.marks().hitIf(!withParts.isEmpty(), Mark.PARTS_RESTORED);
+    world.marks().hitIf(!withParts.isEmpty(), CoverageMark.PARTS_RESTORED);
   }
 
   /**
@@ -363,28 +372,29 @@ public final class RedisWorkload {
    */
   private List<String> check(
       Collection<StateMachine> groups, String where, long beganNanos, long endedNanos) {
-    groups.forEach(group -> StateAudits.requireSound(group, where));
-    groups.forEach(group -> StateAudits.requireNothingLeft(group, "no lock or intent is left"));
-    observers.checkStored(groups, where);
+    groups.forEach(group -> StateAudits.requireConsistent(group, where));
+    groups.forEach(
+        group -> StateAudits.requireNoTransactionState(group, "no lock or intent is left"));
+    largeJobs.checkStored(groups, where);
     StoredTrees stored = new StoredTrees(groups, 0, where);
     fields.keys().forEach(stored::checkParts);
     List<String> withParts = new ArrayList<>();
-    for (Shelf shelf : shelves) {
-      stored.checkParts(shelf.expiring);
+    for (RedisKeySet keySet : keySets) {
+      stored.checkParts(keySet.expiring);
       RedisModel contents = new RedisModel();
-      for (String key : shelf.keys()) {
+      for (String key : keySet.keys()) {
         if (stored.checkParts(key) > 0) {
           withParts.add(key);
         }
         contents.store(key, stored.elements(key));
       }
-      shelf.found(where, contents, beganNanos, endedNanos);
+      keySet.recordSnapshot(where, contents, beganNanos, endedNanos);
     }
     return withParts;
   }
 
   /** Checks the histories for linearizability, and returns the number of steps. */
   public int checkHistory() {
-    return shelves.stream().mapToInt(Shelf::checkHistory).sum();
+    return keySets.stream().mapToInt(RedisKeySet::checkHistory).sum();
   }
 }

@@ -15,13 +15,13 @@ import java.util.SplittableRandom;
  */
 final class StalledPipelines {
   private static final int READ_AFTER_NANOS = 250_000_000;
-  private static final long BRIEF_NANOS = 400_000_000;
+  private static final long SHORT_OUTAGE_NANOS = 400_000_000;
   private static final long BEYOND_TIMEOUT_NANOS = 3_500_000_000L;
 
   private final World world;
   private final SplittableRandom random;
   private int count;
-  private int open;
+  private int inFlight;
 
   StalledPipelines(World world, SplittableRandom random) {
     this.world = world;
@@ -29,25 +29,27 @@ final class StalledPipelines {
   }
 
   boolean isIdle() {
-    return open == 0;
+    return inFlight == 0;
   }
 
-  void begin(SimulatedPort port) {
+  void begin(SimulatedRedisPort port) {
     String first = "first:" + ++count;
     String second = "second:" + count;
     String write = random.nextBoolean() ? "SET " + first + " 1" : "INCR " + first;
     List<String> lines = List.of(write, "SET " + second + " 1");
-    port.refuseWrites(first, random.nextInt(4) == 0 ? BEYOND_TIMEOUT_NANOS : BRIEF_NANOS);
-    List<Reply> seen = new ArrayList<>();
+    port.refuseWrites(first, random.nextInt(4) == 0 ? BEYOND_TIMEOUT_NANOS : SHORT_OUTAGE_NANOS);
+    List<Reply> concurrentRead = new ArrayList<>();
     List<String> read = List.of("MGET " + first + " " + second);
-    world.timeline().after(READ_AFTER_NANOS, () -> port.connect().send(read, seen::addAll));
-    open++;
+    world
+        .timeline()
+        .after(READ_AFTER_NANOS, () -> port.connect().send(read, concurrentRead::addAll));
+    inFlight++;
     int gapNanos = random.nextBoolean() ? 0 : random.nextInt(READ_AFTER_NANOS);
-    port.connect().send(lines, 1, gapNanos, replies -> check(lines, replies, seen));
+    port.connect().send(lines, 1, gapNanos, replies -> check(lines, replies, concurrentRead));
   }
 
-  private void check(List<String> lines, List<Reply> replies, List<Reply> seen) {
-    open--;
+  private void check(List<String> lines, List<Reply> replies, List<Reply> concurrentRead) {
+    inFlight--;
     List<String> texts = replies.stream().map(RedisText::of).toList();
     if (texts.size() < lines.size()) {
       return; // the balancer has died
@@ -57,7 +59,7 @@ final class StalledPipelines {
           "nothing takes effect behind a refused command", lines + " gave " + texts);
     }
     if (!texts.getFirst().startsWith("-")
-        && seen.contains(Reply.array(Reply.NULL, Reply.bulk("1")))) {
+        && concurrentRead.contains(Reply.array(Reply.NULL, Reply.bulk("1")))) {
       throw new Violation(
           "a pipeline takes effect in order", "a read saw only the last of " + lines);
     }

@@ -44,15 +44,15 @@ import org.jspecify.annotations.Nullable;
  */
 final class StoredTrees implements KeyView {
   /** An upper bound for the part numbers of the simulation's collections. */
-  private static final int PART_NUMBERS = 200;
+  private static final int MAX_PART_NUMBER = 200;
 
   private final Collection<StateMachine> groups;
   private final int database;
   private final String where;
-  private final Map<ByteString, CommandResult> read = new HashMap<>();
+  private final Map<ByteString, CommandResult> resultsByKey = new HashMap<>();
 
   /** The reachable parts of the key being checked, collected by a dry-run copy of its tree. */
-  private final Set<Long> reached = new TreeSet<>();
+  private final Set<Long> reachable = new TreeSet<>();
 
   StoredTrees(Collection<StateMachine> groups, int database, String where) {
     this.database = database;
@@ -63,16 +63,16 @@ final class StoredTrees implements KeyView {
   /** Checks that the key has no missing or orphaned parts, and returns the number of its parts. */
   int checkParts(String name) {
     ByteString key = ByteString.copyFromUtf8(name);
-    reached.clear();
+    reachable.clear();
     TreeCopy.copy(this, key, this, key);
     Set<Long> stored = new TreeSet<>();
     read(key).getPartsList().stream()
         .filter(StoredPart::hasContent)
         .forEach(part -> stored.add(part.getNumber()));
-    if (!stored.equals(reached)) {
+    if (!stored.equals(reachable)) {
       throw new Violation(
           "no part outlives its key",
-          "%s: %s has the parts %s, but uses %s".formatted(where, name, stored, reached));
+          "%s: %s has the parts %s, but uses %s".formatted(where, name, stored, reachable));
     }
     return stored.size();
   }
@@ -128,22 +128,22 @@ final class StoredTrees implements KeyView {
   }
 
   private CommandResult read(ByteString key) {
-    return read.computeIfAbsent(key, this::askOwner);
+    return resultsByKey.computeIfAbsent(key, this::queryOwningGroup);
   }
 
-  private CommandResult askOwner(ByteString key) {
+  private CommandResult queryOwningGroup(ByteString key) {
     Read.Builder op = Read.newBuilder().setKey(RedisKeys.of(database, key)).setAnyType(true);
-    for (int number = 1; number <= PART_NUMBERS; number++) {
+    for (int number = 1; number <= MAX_PART_NUMBER; number++) {
       op.addParts(number);
     }
     Part.Builder part = Part.newBuilder().addOps(Command.newBuilder().setRead(op));
     Query query =
         Query.newBuilder().setSnapshot(Snapshot.newBuilder().setPart(part).setLoose(true)).build();
     for (StateMachine group : groups) {
-      QueryResult answer =
+      QueryResult response =
           Protobufs.parse(QueryResult.parser(), group.queryOwn(query.toByteArray(), 0));
-      if (answer.getStatus() == Status.STATUS_OK) {
-        return answer.getEvaluated().getResults(0);
+      if (response.getStatus() == Status.STATUS_OK) {
+        return response.getEvaluated().getResults(0);
       }
     }
     throw new Violation("every key can be read", where + ": " + key.toStringUtf8());
@@ -185,7 +185,7 @@ final class StoredTrees implements KeyView {
 
   @Override
   public void putPart(ByteString key, long number, ByteString before, ByteString after) {
-    reached.add(number);
+    reachable.add(number);
   }
 
   @Override

@@ -28,13 +28,13 @@ record StreamModel(RedisModel model, String key) {
 
   int trim(int length) {
     List<Integer> all = numbers("entry:");
-    List<Integer> gone = all.subList(0, Math.max(0, all.size() - length));
-    gone.forEach(number -> model.removeField(key, "entry:" + number));
-    return gone.size();
+    List<Integer> trimmed = all.subList(0, Math.max(0, all.size() - length));
+    trimmed.forEach(number -> model.removeField(key, "entry:" + number));
+    return trimmed.size();
   }
 
-  String create(String group) {
-    if (has(group)) {
+  String createGroup(String group) {
+    if (hasGroup(group)) {
       return "-BUSYGROUP Consumer Group name already exists";
     }
     setAdded(added());
@@ -43,9 +43,9 @@ record StreamModel(RedisModel model, String key) {
   }
 
   /** Models XREADGROUP with the id {@code >}. */
-  @Nullable Object deliver(String group, String consumer, int count) {
-    if (!has(group)) {
-      return noGroup(group) + " in XREADGROUP with GROUP option";
+  @Nullable Object readGroup(String group, String consumer, int count) {
+    if (!hasGroup(group)) {
+      return noGroupError(group) + " in XREADGROUP with GROUP option";
     }
     int next = Integer.parseInt(Objects.requireNonNull(model.field(key, "next:" + group)));
     List<Object> entries = new ArrayList<>();
@@ -58,15 +58,15 @@ record StreamModel(RedisModel model, String key) {
   }
 
   int acknowledge(String group, List<Integer> numbers) {
-    return numbers.stream().mapToInt(it -> model.removeField(key, pending(group) + it)).sum();
+    return numbers.stream().mapToInt(it -> model.removeField(key, pendingPrefix(group) + it)).sum();
   }
 
   /** Models XAUTOCLAIM from the start of the stream, with a minimum idle time of 0 and JUSTID. */
   Object claim(String group, String consumer, int count) {
-    if (!has(group)) {
-      return noGroup(group);
+    if (!hasGroup(group)) {
+      return noGroupError(group);
     }
-    List<Integer> all = numbers(pending(group));
+    List<Integer> all = numbers(pendingPrefix(group));
     List<String> claimed = new ArrayList<>();
     List<String> deleted = new ArrayList<>();
     for (int number : all.subList(0, Math.min(count, all.size()))) {
@@ -82,17 +82,17 @@ record StreamModel(RedisModel model, String key) {
   }
 
   /** Models the summary form of XPENDING. */
-  Object summary(String group) {
-    if (!has(group)) {
-      return noGroup(group);
+  Object pendingSummary(String group) {
+    if (!hasGroup(group)) {
+      return noGroupError(group);
     }
-    List<Integer> all = numbers(pending(group));
+    List<Integer> all = numbers(pendingPrefix(group));
     if (all.isEmpty()) {
       return "[0, null, null, null]";
     }
     Map<String, Integer> owners = new TreeMap<>();
     for (int number : all) {
-      String owner = Objects.requireNonNull(model.field(key, pending(group) + number));
+      String owner = Objects.requireNonNull(model.field(key, pendingPrefix(group) + number));
       owners.merge(owner, 1, Integer::sum);
     }
     return List.of(
@@ -115,7 +115,7 @@ record StreamModel(RedisModel model, String key) {
   }
 
   void putPending(String group, long number, String consumer) {
-    model.putField(key, pending(group) + number, consumer);
+    model.putField(key, pendingPrefix(group) + number, consumer);
   }
 
   static String id(int number) {
@@ -126,7 +126,7 @@ record StreamModel(RedisModel model, String key) {
     return Integer.parseInt(Objects.requireNonNullElse(model.field(key, ADDED), "0"));
   }
 
-  private boolean has(String group) {
+  private boolean hasGroup(String group) {
     return model.field(key, "next:" + group) != null;
   }
 
@@ -134,11 +134,11 @@ record StreamModel(RedisModel model, String key) {
     return model.field(key, "entry:" + number);
   }
 
-  private String noGroup(String group) {
+  private String noGroupError(String group) {
     return "-NOGROUP No such key '%s' or consumer group '%s'".formatted(key, group);
   }
 
-  private static String pending(String group) {
+  private static String pendingPrefix(String group) {
     return "pending:" + group + ":";
   }
 

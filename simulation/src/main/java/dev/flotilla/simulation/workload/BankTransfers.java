@@ -19,7 +19,7 @@ import java.util.function.Function;
  * the accounts need no initialization.
  */
 public final class BankTransfers {
-  private static final long OPENING = 12;
+  private static final long OPENING_BALANCE = 12;
   private static final int MAX_AMOUNT = 9;
 
   private final List<String> accounts;
@@ -36,23 +36,24 @@ public final class BankTransfers {
 
   void begin(TxnCaller caller, Runnable done) {
     SplittableRandom random = caller.random;
-    List<String> two = TxnOps.some(accounts, 2, random);
+    List<String> pair = TxnOps.sample(accounts, 2, random);
     switch (random.nextInt(8)) {
       case 0 -> read(caller, bank::audit, _ -> done.run());
       case 1 ->
           caller.send(
-              new KvRequest.Write(TxnOps.add(two.getFirst(), 0, -OPENING)), _ -> done.run());
+              new KvRequest.Write(TxnOps.add(pair.getFirst(), 0, -OPENING_BALANCE)),
+              _ -> done.run());
       default -> {
         long amount = 1 + random.nextInt(MAX_AMOUNT);
         List<Command> ops =
             List.of(
-                TxnOps.add(two.getFirst(), -amount, -OPENING),
-                TxnOps.add(two.getLast(), amount, -OPENING));
+                TxnOps.add(pair.getFirst(), -amount, -OPENING_BALANCE),
+                TxnOps.add(pair.getLast(), amount, -OPENING_BALANCE));
         boolean outcomeOnly = random.nextInt(4) == 0;
         caller.send(
-            new KvRequest.Txn(TxnOps.some(ops, 2, random), TxnLimits.MAX_BYTES, outcomeOnly),
+            new KvRequest.Txn(TxnOps.sample(ops, 2, random), TxnLimits.MAX_BYTES, outcomeOnly),
             result -> {
-              bank.transferred(two.getFirst(), two.getLast(), amount, result.ending());
+              bank.recordTransfer(pair.getFirst(), pair.getLast(), amount, result.outcome());
               done.run();
             });
       }
@@ -74,10 +75,10 @@ public final class BankTransfers {
         accounts,
         found -> {
           if (!found.isEmpty()) {
-            List<String> wrong =
+            List<String> problems =
                 audit.apply(balances(key -> TxnOps.text(found.get(accounts.indexOf(key)))));
-            if (!wrong.isEmpty()) {
-              throw new Violation("a bank's balances are right", String.join("; ", wrong));
+            if (!problems.isEmpty()) {
+              throw new Violation("a bank's balances are right", String.join("; ", problems));
             }
           }
           done.accept(!found.isEmpty());
@@ -97,7 +98,7 @@ public final class BankTransfers {
     Map<String, Long> balances = new TreeMap<>();
     for (String account : accounts) {
       String text = values.apply(account);
-      balances.put(account, OPENING + (text.isEmpty() ? 0 : Long.parseLong(text)));
+      balances.put(account, OPENING_BALANCE + (text.isEmpty() ? 0 : Long.parseLong(text)));
     }
     return balances;
   }

@@ -3,7 +3,7 @@ package dev.flotilla.simulation.workload;
 import com.google.protobuf.ByteString;
 import dev.flotilla.simulation.check.KeyHistory;
 import dev.flotilla.simulation.check.SlotOwnership;
-import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.CoverageMark;
 import dev.flotilla.simulation.world.RouterProcess;
 import dev.flotilla.simulation.world.World;
 import dev.flotilla.slot.Slots;
@@ -21,44 +21,44 @@ import java.util.TreeMap;
  * bounded staleness.
  */
 final class CacheReader extends SequentialClient {
-  private static final int FAVOURITES = 4;
+  private static final int HOT_KEYS = 4;
   private static final int MAX_KEYS = 3;
-  private static final long BOUND_NANOS = 100_000_000;
+  private static final long MAX_STALENESS_NANOS = 100_000_000;
 
   /** The round-trip time from which the round trip is added to the staleness bound. */
-  private static final long FAR_NANOS = 25_000_000;
+  private static final long LONG_ROUND_TRIP_NANOS = 25_000_000;
 
   private final KeyHistory history;
   private final SlotOwnership owners;
-  private final List<ByteString> favourites = new ArrayList<>();
+  private final List<ByteString> hotKeys = new ArrayList<>();
 
   /** The number of changes in the history at earlier times, keyed by time. */
-  private final NavigableMap<Long, Long> counts = new TreeMap<>(Map.of(Long.MIN_VALUE, 0L));
+  private final NavigableMap<Long, Long> changeCounts = new TreeMap<>(Map.of(Long.MIN_VALUE, 0L));
 
   CacheReader(World world, WorkloadPlan plan, KvWorkload kv, SplittableRandom random) {
     super(world, plan, random);
-    this.history = kv.keys;
+    this.history = kv.keyHistory;
     this.owners = kv.owners;
   }
 
   @Override
   void begin() {
-    think();
-    counts.put(world.timeline().nowNanos(), history.count());
+    scheduleNext();
+    changeCounts.put(world.timeline().nowNanos(), history.changeCount());
     if (history.byKey().isEmpty()) {
       return;
     }
-    if (favourites.size() < FAVOURITES || random.nextInt(20) == 0) {
+    if (hotKeys.size() < HOT_KEYS || random.nextInt(20) == 0) {
       List<ByteString> all = List.copyOf(history.byKey().keySet());
-      favourites.addFirst(all.get(random.nextInt(all.size())));
+      hotKeys.addFirst(all.get(random.nextInt(all.size())));
     }
-    if (favourites.size() > FAVOURITES) {
-      favourites.removeLast();
+    if (hotKeys.size() > HOT_KEYS) {
+      hotKeys.removeLast();
     }
     List<ByteString> keys =
         random
-            .ints(1 + random.nextInt(MAX_KEYS), 0, favourites.size())
-            .mapToObj(favourites::get)
+            .ints(1 + random.nextInt(MAX_KEYS), 0, hotKeys.size())
+            .mapToObj(hotKeys::get)
             .toList();
     RouterProcess process =
         world.balancers().get(random.nextInt(world.balancers().size())).process();
@@ -71,8 +71,8 @@ final class CacheReader extends SequentialClient {
   }
 
   private void read(RouterProcess process, List<ByteString> keys) {
-    long since = history.count();
-    int moves = owners.changes();
+    long since = history.changeCount();
+    int ownershipChanges = owners.changeCount();
     new CheckedLookup(
             world,
             process,
@@ -80,24 +80,28 @@ final class CacheReader extends SequentialClient {
             found -> {
               history.checkSnapshot(keys, found.values(), since);
               for (int i = 0; i < keys.size(); i++) {
-                owners.readFromCache(found.group(i), Slots.of(keys.get(i)), moves);
-                marks.hitIf(found.group(i) != found.group(0), Mark.CACHED_READ_OF_SEVERAL_GROUPS);
+                owners.checkCachedRead(found.group(i), Slots.of(keys.get(i)), ownershipChanges);
+                marks.hitIf(
+                    found.group(i) != found.group(0), CoverageMark.CACHED_READ_OF_SEVERAL_GROUPS);
                 marks.hitIf(
                     found.group(i) != world.topology().slots().groupOf(Slots.of(keys.get(i))),
-                    Mark.MOVED_KEY_CACHED);
+                    CoverageMark.MOVED_KEY_CACHED);
               }
             })
         .start();
   }
 
   private boolean readStale(RouterProcess process, List<ByteString> keys) {
-    long distance = process.router().distanceNanos();
-    long oldest = world.timeline().nowNanos() - BOUND_NANOS - (distance < FAR_NANOS ? 0 : distance);
+    long roundTripNanos = process.router().distanceNanos();
+    long oldest =
+        world.timeline().nowNanos()
+            - MAX_STALENESS_NANOS
+            - (roundTripNanos < LONG_ROUND_TRIP_NANOS ? 0 : roundTripNanos);
     CheckedLookup lookup = new CheckedLookup(world, process, keys, _ -> {});
-    if (!process.openCache().readStale(lookup, oldest - 10 * BOUND_NANOS)) {
+    if (!process.openCache().readStale(lookup, oldest - 10 * MAX_STALENESS_NANOS)) {
       return false;
     }
-    long since = Objects.requireNonNull(counts.lowerEntry(oldest)).getValue();
+    long since = Objects.requireNonNull(changeCounts.lowerEntry(oldest)).getValue();
     world.check(() -> {
       for (int i = 0; i < keys.size(); i++) {
         history.checkStaleRead(keys.get(i), lookup.values().get(i), since);

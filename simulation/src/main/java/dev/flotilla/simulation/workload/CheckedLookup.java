@@ -18,7 +18,7 @@ final class CheckedLookup extends Lookup {
   private final World world;
   private final RouterProcess process;
   private final int size;
-  private final long since;
+  private final long rollCallsAtStart;
   private final Consumer<CheckedLookup> check;
 
   /** Creates a lookup. Must be called on the process's event loop. */
@@ -28,7 +28,7 @@ final class CheckedLookup extends Lookup {
     this.world = world;
     this.process = process;
     this.size = keys.size();
-    this.since = process.rollCalls().sent();
+    this.rollCallsAtStart = process.rollCallLog().sentCount();
     this.check = check;
   }
 
@@ -46,16 +46,19 @@ final class CheckedLookup extends Lookup {
   }
 
   @Override
-  protected void found() {
-    world.trace().event(process.endpoint(), "cached read", size, record(0).changeRevision(), since);
+  protected void onFound() {
+    world
+        .trace()
+        .event(
+            process.endpoint(), "cached read", size, record(0).changeRevision(), rollCallsAtStart);
     world.check(() -> {
       check.accept(this);
       for (int i = 0; i < size; i++) {
-        process.rollCalls().requireConfirmed(group(i), since);
+        process.rollCallLog().requireConfirmed(group(i), rollCallsAtStart);
       }
     });
   }
 
   @Override
-  protected void missed() {}
+  protected void onFallback() {}
 }

@@ -7,11 +7,11 @@ import dev.flotilla.proto.control.v1.Move;
 import dev.flotilla.proto.kv.v1.Quota;
 import dev.flotilla.proto.operation.Conditions;
 import dev.flotilla.simulation.check.CommandChecker;
-import dev.flotilla.simulation.check.MetaChecker;
+import dev.flotilla.simulation.check.MetadataChecker;
 import dev.flotilla.simulation.check.MvccCommandChecker;
 import dev.flotilla.simulation.redis.RedisWorkload;
 import dev.flotilla.simulation.world.Balancer;
-import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.CoverageMark;
 import dev.flotilla.simulation.world.RouterProcess;
 import dev.flotilla.simulation.world.Topology;
 import dev.flotilla.simulation.world.World;
@@ -34,12 +34,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ElasticWorkload extends Workload {
 
-  private static final WorkloadPlan OBSERVER = new WorkloadPlan(1, 400, 1, 30, 0, 0, 0, 0, 0, 1);
-  private static final int MORE_REDIS_CLIENTS = 2;
+  private static final WorkloadPlan PERIODIC_CLIENT_PLAN =
+      new WorkloadPlan(1, 400, 1, 30, 0, 0, 0, 0, 0, 1);
+  private static final int EXTRA_REDIS_CLIENTS = 2;
   private static final int SATURATING_WRITERS = 12;
   private static final int MAX_SATURATING_WRITES = 900;
 
-  private final MetaChecker meta;
+  private final MetadataChecker metaChecker;
   private final KvWorkload kv;
   private final MvccWorkload mvcc;
   private final List<SequentialClient> clients = new ArrayList<>();
@@ -55,10 +56,11 @@ public final class ElasticWorkload extends Workload {
    * @param usesKeyspace whether to add a client of {@link Topology#KEYSPACE}, which may delete any
    *     key there
    */
-  public ElasticWorkload(World world, WorkloadPlan plan, MetaChecker meta, boolean usesKeyspace) {
+  public ElasticWorkload(
+      World world, WorkloadPlan plan, MetadataChecker metaChecker, boolean usesKeyspace) {
     super(world);
-    this.meta = meta;
-    kv = new KvWorkload(world, plan, meta);
+    this.metaChecker = metaChecker;
+    kv = new KvWorkload(world, plan, metaChecker);
     boolean hasKeyspace = world.groups().contains(Topology.KEYSPACE);
     mvcc =
         new MvccWorkload(
@@ -69,17 +71,17 @@ public final class ElasticWorkload extends Workload {
     clients.addAll(kv.clients());
     clients.addAll(mvcc.clients());
     clients.add(new ListClient(world, plan, kv, random.split()));
-    clients.add(new OldListClient(world, plan, kv.keys, random.split()));
-    clients.add(new StrayReader(world, plan, meta, random.split()));
+    clients.add(new LegacyListClient(world, plan, kv.keyHistory, random.split()));
+    clients.add(new MisroutedReader(world, plan, metaChecker, random.split()));
     clients.add(new LateRetryClient(world, plan, random.split()));
     watchers.addAll(mvcc.watchers);
-    watch = new KeyWatchClient(world, kv.keys, random.split());
+    watch = new KeyWatchClient(world, kv.keyHistory, random.split());
   }
 
   /** Makes the clients of the sharded store send their writes in batches. */
   public void sendBatches() {
-    Batches batches = new Batches(world, kv.keys);
-    kv.sendWith(batches::send);
+    BatchingSender batches = new BatchingSender(world, kv.keyHistory);
+    kv.setSender(batches::send);
   }
 
   @Override
@@ -88,7 +90,7 @@ public final class ElasticWorkload extends Workload {
   }
 
   public TxnWorkload addTransactions(WorkloadPlan plan) {
-    transactions = new TxnWorkload(world, plan, kv.transactions, kv.keys);
+    transactions = new TxnWorkload(world, plan, kv.transactions, kv.keyHistory);
     clients.addAll(transactions.clients());
     return transactions;
   }
@@ -99,27 +101,28 @@ public final class ElasticWorkload extends Workload {
    * @param operator sets a quota, or removes it if its byte limit is 0
    */
   public void addQuotas(WorkloadPlan plan, Consumer<Quota> operator) {
-    quotas = new QuotaClient(world, plan, meta, operator);
+    quotas = new QuotaClient(world, plan, metaChecker, operator);
     clients.add(quotas);
   }
 
   public RedisWorkload addRedis(WorkloadPlan plan, boolean withListeners, boolean withKeyCounts) {
     SplittableRandom random = world.randomStream(25_001, 0);
-    RedisWorkload added = new RedisWorkload(world, random.split());
-    for (int i = 0; i < plan.clients() + MORE_REDIS_CLIENTS; i++) {
-      repeat(added::begin, plan, random.split());
+    RedisWorkload workload = new RedisWorkload(world, random.split());
+    for (int i = 0; i < plan.clients() + EXTRA_REDIS_CLIENTS; i++) {
+      addRepeatingClient(workload::begin, plan, random.split());
     }
-    for (int i = 0; i < MORE_REDIS_CLIENTS && world.hasCaches(); i++) {
-      repeat(added::count, KvWorkload.EAGER, random.split());
+    for (int i = 0; i < EXTRA_REDIS_CLIENTS && world.hasCaches(); i++) {
+      addRepeatingClient(
+          workload::runCounterOperation, KvWorkload.FAST_CLIENT_PLAN, random.split());
     }
     if (withListeners) {
-      repeat(added::announce, plan, random.split());
+      addRepeatingClient(workload::runListenerOperation, plan, random.split());
     }
     if (withKeyCounts) {
-      repeat(added::countKeys, KvWorkload.EAGER, random.split());
+      addRepeatingClient(workload::countKeys, KvWorkload.FAST_CLIENT_PLAN, random.split());
     }
-    redis = added;
-    return added;
+    redis = workload;
+    return workload;
   }
 
   /**
@@ -127,16 +130,17 @@ public final class ElasticWorkload extends Workload {
    * called after {@link #addRedis}.
    */
   public void addLargeJobs(boolean onlyHotKeys) {
-    RedisWorkload added = Objects.requireNonNull(redis);
-    added.useLargeJobs(kv.transactions, onlyHotKeys);
-    repeat(added::observeLargeJobs, OBSERVER, world.randomStream(25_002, 0));
+    RedisWorkload workload = Objects.requireNonNull(redis);
+    workload.useLargeJobs(kv.transactions, onlyHotKeys);
+    addRepeatingClient(
+        workload::observeLargeJobs, PERIODIC_CLIENT_PLAN, world.randomStream(25_002, 0));
   }
 
   /** Adds clients that test the expiry of hash fields. Must be called after {@link #addRedis}. */
   public void addFieldExpiry() {
-    repeat(
+    addRepeatingClient(
         Objects.requireNonNull(redis)::useExpiringFields,
-        KvWorkload.EAGER,
+        KvWorkload.FAST_CLIENT_PLAN,
         world.randomStream(25_003, 0));
   }
 
@@ -145,18 +149,18 @@ public final class ElasticWorkload extends Workload {
    * {@link #addRedis}.
    */
   public void addRedisBursts() {
-    RedisWorkload added = Objects.requireNonNull(redis);
-    added.sendOnlyBursts();
-    repeat(added::sendBurst, OBSERVER, world.randomStream(25_004, 0));
+    RedisWorkload workload = Objects.requireNonNull(redis);
+    workload.sendOnlyBursts();
+    addRepeatingClient(workload::sendBurst, PERIODIC_CLIENT_PLAN, world.randomStream(25_004, 0));
   }
 
-  private void repeat(Runnable operation, WorkloadPlan plan, SplittableRandom random) {
+  private void addRepeatingClient(Runnable operation, WorkloadPlan plan, SplittableRandom random) {
     clients.add(
         new SequentialClient(world, plan, random) {
           @Override
           void begin() {
             operation.run();
-            think();
+            scheduleNext();
           }
         });
   }
@@ -165,7 +169,9 @@ public final class ElasticWorkload extends Workload {
   public List<String> unfinished() {
     if (redis != null) {
       return redis.isIdle()
-          ? Stream.concat(redis.unheard().stream(), kv.transactions.unfinished().stream()).toList()
+          ? Stream.concat(
+                  redis.pendingBackgroundWork().stream(), kv.transactions.unfinished().stream())
+              .toList()
           : List.of("Redis commands are still under way");
     }
     return transactions == null ? List.of() : transactions.unfinished();
@@ -179,12 +185,12 @@ public final class ElasticWorkload extends Workload {
   @Override
   public CommandChecker checker(int group) {
     if (group == Topology.META) {
-      return meta;
+      return metaChecker;
     }
     if (group == Topology.KEYSPACE) {
       return mvcc.checker(group);
     }
-    return world.isKeyspace(group)
+    return world.isMvccGroup(group)
         ? new MvccCommandChecker(group, world.marks())
         : kv.checker(group);
   }
@@ -227,12 +233,12 @@ public final class ElasticWorkload extends Workload {
         process
             .router()
             .execute(write, CallOptions.DEFAULT)
-            .thenAccept(answer -> {
+            .thenAccept(response -> {
               world
                   .marks()
                   .hitIf(
-                      answer instanceof KvAnswer.Written && answer.group() != source,
-                      Mark.SATURATED_SLOT_MOVED);
+                      response instanceof KvAnswer.Written && response.group() != source,
+                      CoverageMark.SATURATED_SLOT_MOVED);
               process.execute(() -> saturate(tag, source, untilNanos));
             });
   }
@@ -246,7 +252,7 @@ public final class ElasticWorkload extends Workload {
   public void beginFinalRead() {
     kv.beginFinalRead();
     mvcc.beginFinalRead();
-    watch.stay();
+    watch.stayConnected();
     if (transactions != null) {
       transactions.beginFinalRead();
     }

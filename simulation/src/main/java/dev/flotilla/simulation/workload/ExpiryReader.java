@@ -6,7 +6,7 @@ import dev.flotilla.client.routing.cache.CachedRecord;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.proto.operation.Conditions;
-import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.CoverageMark;
 import dev.flotilla.simulation.world.RouterProcess;
 import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
@@ -23,10 +23,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class ExpiryReader extends SequentialClient {
   /** A timeout so short that the router bypasses the cache. */
-  private static final CallOptions ORDINARY = new CallOptions(400_000_000, null);
+  private static final CallOptions UNCACHED = new CallOptions(400_000_000, null);
 
-  private static final long PATIENCE_NANOS = 1_500_000_000;
-  private static final int READS_AFTER_END = 5;
+  private static final long KEY_TIMEOUT_NANOS = 1_500_000_000;
+  private static final int READS_AFTER_EXPIRY = 5;
 
   /** The stages of a key, in order: not yet written, without a TTL, with a TTL, and expired. */
   private enum Stage {
@@ -36,27 +36,27 @@ final class ExpiryReader extends SequentialClient {
     GONE
   }
 
-  private static final class Life {
+  private static final class TrackedKey {
     final byte[] key;
-    final long bornNanos;
+    final long createdNanos;
     Stage seen = Stage.UNWRITTEN;
     boolean isTouched;
     long deadlineMillis;
-    int readsAfterEnd;
+    int readsAfterExpiry;
 
-    Life(byte[] key, long bornNanos) {
+    TrackedKey(byte[] key, long createdNanos) {
       this.key = key;
-      this.bornNanos = bornNanos;
+      this.createdNanos = createdNanos;
     }
 
-    void reach(Stage stage) {
+    void advanceTo(Stage stage) {
       seen = stage.compareTo(seen) > 0 ? stage : seen;
     }
   }
 
   private final LongSupplier loggedMillis;
-  private @Nullable Life life;
-  private int lives;
+  private @Nullable TrackedKey tracked;
+  private int keyCount;
 
   /**
    * Creates the client.
@@ -70,16 +70,16 @@ final class ExpiryReader extends SequentialClient {
 
   @Override
   void begin() {
-    think();
+    scheduleNext();
     RouterProcess process =
         world.balancers().get(random.nextInt(world.balancers().size())).process();
     long now = world.timeline().nowNanos();
-    Life current = life;
+    TrackedKey current = tracked;
     if (current == null
-        || current.readsAfterEnd == READS_AFTER_END
-        || now - current.bornNanos > PATIENCE_NANOS) {
-      Life next = new Life(Operations.bytes("brief-" + ++lives), now);
-      life = next;
+        || current.readsAfterExpiry == READS_AFTER_EXPIRY
+        || now - current.createdNanos > KEY_TIMEOUT_NANOS) {
+      TrackedKey next = new TrackedKey(Operations.bytes("brief-" + ++keyCount), now);
+      tracked = next;
       long ttl = random.nextBoolean() ? 0 : ttlMillis();
       Stage first = ttl == 0 ? Stage.LASTING : Stage.EXPIRING;
       write(process, next, KeyWrites.put(next.key, next.key, Conditions.NONE, ttl), first);
@@ -87,7 +87,7 @@ final class ExpiryReader extends SequentialClient {
       current.isTouched = true;
       write(process, current, KeyWrites.getAndTouch(current.key, ttlMillis()), Stage.EXPIRING);
     } else if (current.seen != Stage.UNWRITTEN) {
-      current.readsAfterEnd += current.seen == Stage.GONE ? 1 : 0;
+      current.readsAfterExpiry += current.seen == Stage.GONE ? 1 : 0;
       boolean isCached = random.nextBoolean();
       process.execute(() -> read(process, current, isCached));
     }
@@ -97,67 +97,69 @@ final class ExpiryReader extends SequentialClient {
     return 20L + random.nextInt(120);
   }
 
-  private static void write(RouterProcess process, Life life, KvRequest write, Stage stage) {
+  private static void write(
+      RouterProcess process, TrackedKey tracked, KvRequest write, Stage stage) {
     var _ =
         process
             .router()
             .execute(write, CallOptions.DEFAULT)
-            .thenAccept(
-                answer -> life.reach(answer instanceof KvAnswer.Failed ? life.seen : stage));
+            .thenAccept(response ->
+                tracked.advanceTo(response instanceof KvAnswer.Failed ? tracked.seen : stage));
   }
 
-  private void read(RouterProcess process, Life life, boolean isCached) {
-    Stage before = life.seen;
+  private void read(RouterProcess process, TrackedKey tracked, boolean isCached) {
+    Stage before = tracked.seen;
     if (isCached) {
-      List<ByteString> keys = List.of(ByteString.copyFrom(life.key));
-      new CheckedLookup(world, process, keys, found -> cached(life, before, found.record(0)))
+      List<ByteString> keys = List.of(ByteString.copyFrom(tracked.key));
+      new CheckedLookup(
+              world, process, keys, found -> checkCached(tracked, before, found.record(0)))
           .start();
       return;
     }
-    KvRequest get = KvRequest.Read.ofValue(life.key, 100, KvRequest.Consistency.LINEARIZABLE);
+    KvRequest get = KvRequest.Read.ofValue(tracked.key, 100, KvRequest.Consistency.LINEARIZABLE);
     var _ =
         process
             .router()
-            .execute(get, ORDINARY)
-            .thenAccept(answer -> {
-              if (answer instanceof KvAnswer.Found found) {
-                present(life, before, found.expiresAtMillis());
-              } else if (answer instanceof KvAnswer.Absent) {
-                life.reach(Stage.GONE);
+            .execute(get, UNCACHED)
+            .thenAccept(response -> {
+              if (response instanceof KvAnswer.Found found) {
+                checkPresent(tracked, before, found.expiresAtMillis());
+              } else if (response instanceof KvAnswer.Absent) {
+                tracked.advanceTo(Stage.GONE);
               }
             });
   }
 
-  private void cached(Life life, Stage before, CachedRecord record) {
+  private void checkCached(TrackedKey tracked, Stage before, CachedRecord record) {
     if (record.isPresent()) {
-      present(life, before, record.expiresAtMillis());
+      checkPresent(tracked, before, record.expiresAtMillis());
       return;
     }
-    marks.hit(Mark.EXPIRED_KEY_CACHED_AS_ABSENT);
-    life.reach(Stage.GONE);
+    marks.hit(CoverageMark.EXPIRED_KEY_CACHED_AS_ABSENT);
+    tracked.advanceTo(Stage.GONE);
     // Only a committed timestamp may expire a cached key, because the next leader's clock may be
     // behind a time that no majority has seen.
-    if (loggedMillis.getAsLong() < life.deadlineMillis) {
+    if (loggedMillis.getAsLong() < tracked.deadlineMillis) {
       throw new Violation(
           "only the time of an entry lets a cached key expire",
           "%s ends at %d, and the logs are at %d"
-              .formatted(nameOf(life), life.deadlineMillis, loggedMillis.getAsLong()));
+              .formatted(nameOf(tracked), tracked.deadlineMillis, loggedMillis.getAsLong()));
     }
   }
 
-  private void present(Life life, Stage before, long deadlineMillis) {
+  private void checkPresent(TrackedKey tracked, Stage before, long deadlineMillis) {
     Stage stage = deadlineMillis == 0 ? Stage.LASTING : Stage.EXPIRING;
-    life.deadlineMillis = Math.max(life.deadlineMillis, deadlineMillis);
-    life.reach(stage);
+    tracked.deadlineMillis = Math.max(tracked.deadlineMillis, deadlineMillis);
+    tracked.advanceTo(stage);
     if (stage.compareTo(before) < 0) {
       world.report(
           new Violation(
               "an expiring key never comes back",
-              "%s was %s, and then %s".formatted(nameOf(life), before, stage)));
+              "%s was %s, and then %s".formatted(nameOf(tracked), before, stage)));
     }
   }
 
-  private static String nameOf(Life life) {
-    return new String(life.key, StandardCharsets.UTF_8);
+  private static String nameOf(TrackedKey tracked) {
+    return new String(tracked.key, StandardCharsets.UTF_8);
   }
 }

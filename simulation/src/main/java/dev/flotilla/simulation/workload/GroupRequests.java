@@ -47,7 +47,7 @@ final class GroupRequests {
     balancer.<Reply>call(
         reply -> balancer.send(node, request.toBuilder().setGroup(group), reply),
         request.getTimeoutMillis() + GRACE_MILLIS,
-        reply -> answered(request, attempts, reply, done),
+        reply -> onReply(request, attempts, reply, done),
         () -> retry(request, attempts, done));
   }
 
@@ -56,8 +56,7 @@ final class GroupRequests {
     return hosts.get(random.nextInt(hosts.size()));
   }
 
-  private void answered(
-      Request request, int attempts, Reply reply, Consumer<@Nullable Reply> done) {
+  private void onReply(Request request, int attempts, Reply reply, Consumer<@Nullable Reply> done) {
     if (reply.getOutcome() == Outcome.OUTCOME_APPLIED) {
       done.accept(reply);
       return;

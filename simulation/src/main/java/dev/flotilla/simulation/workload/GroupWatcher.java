@@ -10,7 +10,7 @@ import dev.flotilla.proto.mvcc.v1.Query;
 import dev.flotilla.proto.mvcc.v1.QueryResult;
 import dev.flotilla.proto.mvcc.v1.ReadEvents;
 import dev.flotilla.proto.mvcc.v1.Status;
-import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.CoverageMark;
 import dev.flotilla.simulation.world.Protobufs;
 import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
@@ -31,20 +31,20 @@ final class GroupWatcher {
    * The behavior that a watcher expects.
    *
    * @param events returns the events of the watched keys at revisions [from, next)
-   * @param compared removes the fields of a received event that are not compared
-   * @param mayBeForgotten tests whether a replica may report a revision as compacted
-   * @param awaited the coverage mark to record when a long poll returns
-   * @param missed the coverage mark to record when a revision is reported as compacted
+   * @param normalizer removes the fields of a received event that are not compared
+   * @param mayBeCompacted tests whether a replica may report a revision as compacted
+   * @param longPollMark the coverage mark to record when a long poll returns
+   * @param compactedMark the coverage mark to record when a revision is reported as compacted
    */
   record Expectation(
       BiFunction<Long, Long, List<Event>> events,
-      UnaryOperator<Event> compared,
-      LongPredicate mayBeForgotten,
-      Mark awaited,
-      Mark missed) {}
+      UnaryOperator<Event> normalizer,
+      LongPredicate mayBeCompacted,
+      CoverageMark longPollMark,
+      CoverageMark compactedMark) {}
 
   private static final int TIMEOUT_MILLIS = 800;
-  private static final int LAST_ATTEMPTS = 12;
+  private static final int FINAL_READ_ATTEMPTS = 12;
   private static final long PAUSE_NANOS = 40_000_000L;
 
   final int group;
@@ -112,13 +112,13 @@ final class GroupWatcher {
             .setMinIndex(isWaiting && !finalRead ? index + 1 : 0)
             .setTimeoutMillis(TIMEOUT_MILLIS)
             .build(),
-        finalRead ? LAST_ATTEMPTS : 1,
-        this::answered);
+        finalRead ? FINAL_READ_ATTEMPTS : 1,
+        this::onReply);
   }
 
-  private void answered(@Nullable Reply reply) {
+  private void onReply(@Nullable Reply reply) {
     if (reply != null) {
-      world.marks().hitIf(isWaiting, expected.awaited());
+      world.marks().hitIf(isWaiting, expected.longPollMark());
       QueryResult result = Protobufs.parse(QueryResult.parser(), reply.getResult());
       world.check(() -> check(result));
       boolean caughtUp = position > result.getRevision();
@@ -130,11 +130,11 @@ final class GroupWatcher {
 
   private void check(QueryResult result) {
     if (result.getStatus() == Status.STATUS_COMPACTED) {
-      if (!expected.mayBeForgotten.test(position)) {
+      if (!expected.mayBeCompacted.test(position)) {
         throw new Violation(
             "only compacted history is refused", "revision " + position + ": " + result);
       }
-      world.marks().hit(expected.missed());
+      world.marks().hit(expected.compactedMark());
       position = result.getCompactRevision();
       return;
     }
@@ -142,7 +142,7 @@ final class GroupWatcher {
     List<Event> wanted = expected.events.apply(position, page.getNextRevision());
     if (page.getNextRevision() < position
         || page.getNextOffset() != 0
-        || !page.getEventsList().stream().map(expected.compared).toList().equals(wanted)) {
+        || !page.getEventsList().stream().map(expected.normalizer).toList().equals(wanted)) {
       throw new Violation(
           "a watcher gets every event once, in order, and revisions whole",
           "from %d: %s, not %s".formatted(position, result, wanted));

@@ -13,7 +13,7 @@ import dev.flotilla.range.KeyInterval;
 import dev.flotilla.range.RangeOrder;
 import dev.flotilla.simulation.check.KeyHistory;
 import dev.flotilla.simulation.check.KeyHistory.Change;
-import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.CoverageMark;
 import dev.flotilla.simulation.world.Protobufs;
 import dev.flotilla.simulation.world.RouterProcess;
 import dev.flotilla.simulation.world.Violation;
@@ -34,7 +34,7 @@ final class KeyWatchClient implements KeyWatch.Listener {
   private static final String RULE = "a watch has each change of a key once, in order";
   private static final long POLL_MILLIS = 100;
   private static final int RESUME_EVERY_POLLS = 8;
-  private static final int MAX_AWAY_MILLIS = 700;
+  private static final int MAX_RECONNECT_DELAY_MILLIS = 700;
 
   private final World world;
   private final KeyHistory history;
@@ -49,9 +49,9 @@ final class KeyWatchClient implements KeyWatch.Listener {
    * Whether the watch has reported its start position. Until then, a key's first event may be any
    * of its changes.
    */
-  private boolean begun;
+  private boolean hasStartPosition;
 
-  private boolean staying;
+  private boolean staysConnected;
 
   KeyWatchClient(World world, KeyHistory history, SplittableRandom random) {
     this.world = world;
@@ -71,8 +71,8 @@ final class KeyWatchClient implements KeyWatch.Listener {
             new DirectFeeds(router, loop, CallOptions.DEFAULT),
             loop,
             CallOptions.DEFAULT);
-    world.marks().hitIf(position.isPresent(), Mark.WATCH_RESUMED);
-    KeyWatch watch = watches.watch(KeyInterval.ofPrefix(KeyHistory.CHECKED), position, this);
+    world.marks().hitIf(position.isPresent(), CoverageMark.WATCH_RESUMED);
+    KeyWatch watch = watches.watch(KeyInterval.ofPrefix(KeyHistory.CHECKED_PREFIX), position, this);
     watch.start();
     poll(
         process,
@@ -87,10 +87,10 @@ final class KeyWatchClient implements KeyWatch.Listener {
         POLL_MILLIS,
         () -> {
           // A suspended process would close the watch only after the next watch has started.
-          boolean mayLeave = !staying && !process.isBehind();
-          if (process.hasEnded() || (mayLeave && random.nextInt(RESUME_EVERY_POLLS) == 0)) {
+          boolean mayDisconnect = !staysConnected && !process.mayHaveDelayedTasks();
+          if (process.hasEnded() || (mayDisconnect && random.nextInt(RESUME_EVERY_POLLS) == 0)) {
             close.run();
-            world.afterMillis(1 + random.nextInt(MAX_AWAY_MILLIS), this::connect);
+            world.afterMillis(1 + random.nextInt(MAX_RECONNECT_DELAY_MILLIS), this::connect);
           } else {
             poll(process, close);
           }
@@ -98,12 +98,12 @@ final class KeyWatchClient implements KeyWatch.Listener {
   }
 
   /** Stops the random disconnects. */
-  void stay() {
-    staying = true;
+  void stayConnected() {
+    staysConnected = true;
   }
 
   boolean hasCaughtUp() {
-    return begun
+    return hasStartPosition
         && history.byKey().entrySet().stream()
             .allMatch(key -> seen.getOrDefault(key.getKey(), 0) == key.getValue().size());
   }
@@ -126,24 +126,27 @@ final class KeyWatchClient implements KeyWatch.Listener {
 
   private void check(Event event) {
     ByteString key = event.getKv().getKey();
-    Event compared = event.toBuilder().setKv(event.getKv().toBuilder().clearVersion()).build();
+    Event normalized = event.toBuilder().setKv(event.getKv().toBuilder().clearVersion()).build();
     List<Change> changes = history.byKey().getOrDefault(key, List.of());
-    int due =
-        begun || seen.containsKey(key)
+    int expectedIndex =
+        hasStartPosition || seen.containsKey(key)
             ? seen.getOrDefault(key, 0)
-            : changes.stream().map(Change::event).toList().indexOf(compared);
-    if (due < 0 || due >= changes.size() || !changes.get(due).event().equals(compared)) {
+            : changes.stream().map(Change::event).toList().indexOf(normalized);
+    if (expectedIndex < 0
+        || expectedIndex >= changes.size()
+        || !changes.get(expectedIndex).event().equals(normalized)) {
       throw new Violation(
           RULE,
           "{%s} is not change %d of %d"
-              .formatted(Protobufs.oneLine(event), due + 1, changes.size()));
+              .formatted(Protobufs.oneLine(event), expectedIndex + 1, changes.size()));
     }
     world
         .marks()
         .hitIf(
-            due > 0 && changes.get(due - 1).group() != changes.get(due).group(),
-            Mark.WATCH_FOLLOWED_KEY);
-    seen.put(key, due + 1);
+            expectedIndex > 0
+                && changes.get(expectedIndex - 1).group() != changes.get(expectedIndex).group(),
+            CoverageMark.WATCH_FOLLOWED_KEY);
+    seen.put(key, expectedIndex + 1);
   }
 
   @Override
@@ -153,7 +156,7 @@ final class KeyWatchClient implements KeyWatch.Listener {
         .byKey()
         .forEach((key, changes) -> {
           int before = countBefore(changes, next);
-          if (!begun) {
+          if (!hasStartPosition) {
             seen.putIfAbsent(key, before);
           } else if (before != seen.getOrDefault(key, 0)) {
             world.report(
@@ -163,14 +166,14 @@ final class KeyWatchClient implements KeyWatch.Listener {
                         .formatted(key.toStringUtf8(), next, before, seen.get(key))));
           }
         });
-    begun = true;
+    hasStartPosition = true;
   }
 
   @Override
   public void missed(WatchPosition next) {
-    world.marks().hit(Mark.WATCH_MISSED_CHANGES);
+    world.marks().hit(CoverageMark.WATCH_MISSED_CHANGES);
     seen.clear();
-    begun = false;
+    hasStartPosition = false;
     reached(next);
   }
 

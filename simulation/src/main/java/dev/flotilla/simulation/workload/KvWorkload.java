@@ -13,11 +13,11 @@ import dev.flotilla.proto.operation.Conditions;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.simulation.check.KeyHistory;
 import dev.flotilla.simulation.check.KvCommandChecker;
-import dev.flotilla.simulation.check.MetaChecker;
+import dev.flotilla.simulation.check.MetadataChecker;
 import dev.flotilla.simulation.check.SlotOwnership;
 import dev.flotilla.simulation.check.TxnChecker;
 import dev.flotilla.simulation.world.Balancer;
-import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.CoverageMark;
 import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
 import java.util.ArrayList;
@@ -40,11 +40,12 @@ public final class KvWorkload extends Workload {
    * The parameters of clients that barely pause, so that they hit the short windows in which a
    * cache could be wrong.
    */
-  static final WorkloadPlan EAGER = new WorkloadPlan(1, 2_000, 1, 10, 100, 0, 0, 0, 0, 1);
+  static final WorkloadPlan FAST_CLIENT_PLAN =
+      new WorkloadPlan(1, 2_000, 1, 10, 100, 0, 0, 0, 0, 1);
 
-  private static final ByteString WATCHED = KeyHistory.CHECKED;
+  private static final ByteString WATCHED_PREFIX = KeyHistory.CHECKED_PREFIX;
 
-  final KeyHistory keys = new KeyHistory();
+  final KeyHistory keyHistory = new KeyHistory();
   final SlotOwnership owners;
   final TxnChecker transactions;
   private final WorkloadPlan plan;
@@ -56,17 +57,17 @@ public final class KvWorkload extends Workload {
   private int finalReadsLeft;
   private String progress = "at nothing";
 
-  public KvWorkload(World world, WorkloadPlan plan, MetaChecker meta) {
+  public KvWorkload(World world, WorkloadPlan plan, MetadataChecker metaChecker) {
     super(world);
-    this.owners = new SlotOwnership(world.marks(), meta);
-    this.transactions = new TxnChecker(world, owners, keys);
+    this.owners = new SlotOwnership(world.marks(), metaChecker);
+    this.transactions = new TxnChecker(world, owners, keyHistory);
     this.plan = plan;
     this.recorder =
         new Recorder(
             () -> world.timeline().nowNanos(),
             new Recorder.Bounds(plan.clients() + FINAL_READERS, 400));
     Operations operations = new Operations(plan, recorder, world.plan().raft().leaseReads());
-    ReadsCheck reads = new ReadsCheck(world::report);
+    ReadFreshnessCheck reads = new ReadFreshnessCheck(world::report);
     for (int i = 0; i < plan.clients(); i++) {
       clients.add(
           new SimulatedClient(
@@ -86,27 +87,27 @@ public final class KvWorkload extends Workload {
             group,
             expectation(checker(group)),
             random,
-            WATCHED,
-            KeyInterval.afterPrefix(WATCHED)));
+            WATCHED_PREFIX,
+            KeyInterval.afterPrefix(WATCHED_PREFIX)));
   }
 
   private static GroupWatcher.Expectation expectation(KvCommandChecker checker) {
     return new GroupWatcher.Expectation(
-        (from, next) -> checker.changes(WATCHED, from, next),
+        (from, next) -> checker.changes(WATCHED_PREFIX, from, next),
         // Ignore the version field, which carries the key's revision and is checked separately. A
         // delete that returns the old value does not report the new revision.
         event -> event.toBuilder().setKv(event.getKv().toBuilder().clearVersion()).build(),
         // Any revision may be reported as compacted, because a replica loses its change history on
         // restart.
         _ -> true,
-        Mark.CHANGES_AWAITED,
-        Mark.CHANGES_FORGOTTEN);
+        CoverageMark.CHANGES_AWAITED,
+        CoverageMark.CHANGES_FORGOTTEN);
   }
 
   @Override
   public KvCommandChecker checker(int group) {
     return checkers.computeIfAbsent(
-        group, _ -> new KvCommandChecker(group, world.marks(), owners, keys, transactions));
+        group, _ -> new KvCommandChecker(group, world.marks(), owners, keyHistory, transactions));
   }
 
   @Override
@@ -114,8 +115,8 @@ public final class KvWorkload extends Workload {
     return Stream.concat(clients.stream(), cacheReaders.stream()).toList();
   }
 
-  void sendWith(SimulatedClient.Sender sender) {
-    clients.forEach(client -> client.sendWith(sender));
+  void setSender(SimulatedClient.Sender sender) {
+    clients.forEach(client -> client.setSender(sender));
   }
 
   @Override
@@ -127,13 +128,13 @@ public final class KvWorkload extends Workload {
     SplittableRandom random = world.randomStream(26_100, 0);
     List<SequentialClient> readers = new ArrayList<>();
     for (int i = 0; i < CACHE_READERS; i++) {
-      readers.add(new CacheReader(world, EAGER, this, random.split()));
+      readers.add(new CacheReader(world, FAST_CLIENT_PLAN, this, random.split()));
     }
-    readers.add(new ExpiryReader(world, EAGER, this::loggedMillis, random.split()));
+    readers.add(new ExpiryReader(world, FAST_CLIENT_PLAN, this::latestEntryMillis, random.split()));
     return readers;
   }
 
-  private long loggedMillis() {
+  private long latestEntryMillis() {
     return checkers.values().stream().mapToLong(KvCommandChecker::clockMillis).max().orElse(0);
   }
 
@@ -141,7 +142,7 @@ public final class KvWorkload extends Workload {
   public void beginFinalRead() {
     super.beginFinalRead();
     finalReadsLeft = plan.keys();
-    readFrom(0);
+    finalReadFrom(0);
   }
 
   @Override
@@ -150,7 +151,7 @@ public final class KvWorkload extends Workload {
   }
 
   private boolean hasCaughtUp(GroupWatcher watcher) {
-    return watcher.position() > checker(watcher.group).lastChange();
+    return watcher.position() > checker(watcher.group).lastChangeIndex();
   }
 
   @Override
@@ -158,27 +159,28 @@ public final class KvWorkload extends Workload {
     return progress;
   }
 
-  private void readFrom(int number) {
+  private void finalReadFrom(int number) {
     if (number >= plan.keys() || recorder.remainingCapacity(Operations.key(number)) <= 0) {
       return;
     }
-    Operations.Drawn drawn = Operations.read(Operations.key(number), Consistency.LINEARIZABLE);
-    Recorder.Pending pending = finalReader.begin(drawn.key(), drawn.action());
-    progress = "%s since %d ns".formatted(drawn.key(), world.timeline().nowNanos());
+    Operations.Operation operation =
+        Operations.read(Operations.key(number), Consistency.LINEARIZABLE);
+    Recorder.Pending pending = finalReader.begin(operation.key(), operation.action());
+    progress = "%s since %d ns".formatted(operation.key(), world.timeline().nowNanos());
     world
         .balancers()
         .getFirst()
         .router()
-        .execute(drawn.request(), CallOptions.DEFAULT)
-        .thenAccept(answer -> {
-          if (answer instanceof KvAnswer.Failed) {
-            progress = drawn.key() + ", after " + answer;
+        .execute(operation.request(), CallOptions.DEFAULT)
+        .thenAccept(response -> {
+          if (response instanceof KvAnswer.Failed) {
+            progress = operation.key() + ", after " + response;
             pending.refused();
-            world.timeline().after(400_000_000L, () -> readFrom(number));
+            world.timeline().after(400_000_000L, () -> finalReadFrom(number));
           } else {
-            pending.ok(Operations.answer(drawn.action(), answer));
+            pending.ok(Operations.toHistoryAnswer(operation.action(), response));
             finalReadsLeft--;
-            readFrom(number + 1);
+            finalReadFrom(number + 1);
           }
         });
   }

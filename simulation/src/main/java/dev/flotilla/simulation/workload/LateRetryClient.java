@@ -15,7 +15,7 @@ final class LateRetryClient extends SequentialClient {
   private static final int KEYS = 12;
 
   /** The sequence number of the last command on each key. */
-  private final long[] numbers = new long[KEYS];
+  private final long[] lastSeqByKey = new long[KEYS];
 
   private final long id;
   private long seq;
@@ -28,8 +28,8 @@ final class LateRetryClient extends SequentialClient {
   @Override
   void begin() {
     int key = random.nextInt(KEYS);
-    if (numbers[key] == 0 || random.nextInt(4) == 0) {
-      numbers[key] = ++seq;
+    if (lastSeqByKey[key] == 0 || random.nextInt(4) == 0) {
+      lastSeqByKey[key] = ++seq;
     }
     KvRequest add = KeyWrites.add(Operations.bytes("retried-" + key), 1, 0);
     Balancer balancer = world.balancers().get(random.nextInt(world.balancers().size()));
@@ -37,7 +37,8 @@ final class LateRetryClient extends SequentialClient {
         balancer
             .router()
             .execute(
-                add, new CallOptions(0, new CallOptions.CallerIdentity(0, id, numbers[key], 0)));
-    think();
+                add,
+                new CallOptions(0, new CallOptions.CallerIdentity(0, id, lastSeqByKey[key], 0)));
+    scheduleNext();
   }
 }

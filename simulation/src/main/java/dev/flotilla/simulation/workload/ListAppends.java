@@ -4,8 +4,8 @@ import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.history.RecordedTransaction.Access;
 import dev.flotilla.history.RecordedTransaction.Append;
-import dev.flotilla.history.RecordedTransaction.Ending;
 import dev.flotilla.history.RecordedTransaction.Read;
+import dev.flotilla.history.RecordedTransaction.TxnOutcome;
 import dev.flotilla.history.SerializabilityChecker;
 import dev.flotilla.history.TransactionRecorder;
 import dev.flotilla.proto.kv.v1.Command;
@@ -29,7 +29,7 @@ final class ListAppends {
   private final TransactionRecorder recorder;
   private final List<String> active;
   private final List<String> all;
-  private int elements;
+  private int elementCount;
 
   ListAppends(World world, int lists) {
     recorder = new TransactionRecorder(() -> world.timeline().nowNanos());
@@ -43,7 +43,7 @@ final class ListAppends {
   }
 
   void begin(TxnCaller caller, Runnable done) {
-    List<String> keys = TxnOps.some(active, 1 + caller.random.nextInt(MAX_KEYS), caller.random);
+    List<String> keys = TxnOps.sample(active, 1 + caller.random.nextInt(MAX_KEYS), caller.random);
     read(
         caller,
         keys,
@@ -62,11 +62,11 @@ final class ListAppends {
   }
 
   private void read(TxnCaller caller, List<String> keys, Consumer<List<KvAnswer>> done) {
-    TransactionRecorder.Begun begun = recorder.begin(List.of());
+    TransactionRecorder.PendingTransaction pending = recorder.begin(List.of());
     Consumer<List<KvAnswer>> record =
         found -> {
           if (!found.isEmpty()) {
-            begun.committed(
+            pending.committed(
                 IntStream.range(0, keys.size())
                     .mapToObj(i -> asRead(keys.get(i), found.get(i)))
                     .toList());
@@ -82,8 +82,8 @@ final class ListAppends {
     }
   }
 
-  private static Read asRead(String key, KvAnswer answer) {
-    String text = TxnOps.text(answer);
+  private static Read asRead(String key, KvAnswer response) {
+    String text = TxnOps.text(response);
     return new Read(key, text.isEmpty() ? List.of() : List.of(text.split(" ")));
   }
 
@@ -94,7 +94,7 @@ final class ListAppends {
   private void append(TxnCaller caller, List<String> keys, List<KvAnswer> found, Runnable done) {
     List<Command> ops = new ArrayList<>();
     List<Access> steps = new ArrayList<>();
-    int certain = caller.random.nextInt(keys.size());
+    int alwaysAppendIndex = caller.random.nextInt(keys.size());
     for (int i = 0; i < keys.size(); i++) {
       String key = keys.get(i);
       Read read = asRead(key, found.get(i));
@@ -102,8 +102,8 @@ final class ListAppends {
           Conditions.changeRevisionIs(
               found.get(i) instanceof KvAnswer.Found list ? list.changeRevision() : 0);
       steps.add(read);
-      if (i == certain || caller.random.nextBoolean()) {
-        String element = "e" + ++elements;
+      if (i == alwaysAppendIndex || caller.random.nextBoolean()) {
+        String element = "e" + ++elementCount;
         steps.add(new Append(key, element));
         ops.add(TxnOps.put(key, (TxnOps.text(found.get(i)) + " " + element).strip(), unchanged, 0));
       } else {
@@ -114,20 +114,20 @@ final class ListAppends {
         all.add(key + "+");
       }
     }
-    List<String> afterwards = TxnOps.some(active, caller.random.nextInt(2), caller.random);
-    afterwards.forEach(key -> ops.add(TxnOps.get(key)));
-    TransactionRecorder.Begun begun = recorder.begin(steps);
+    List<String> extraReads = TxnOps.sample(active, caller.random.nextInt(2), caller.random);
+    extraReads.forEach(key -> ops.add(TxnOps.get(key)));
+    TransactionRecorder.PendingTransaction pending = recorder.begin(steps);
     caller.send(
         ops.size() == 1 ? new KvRequest.Write(ops.getFirst()) : new KvRequest.Txn(ops),
         result -> {
           if (result.answer() instanceof KvAnswer.Committed committed) {
-            afterwards.forEach(
+            extraReads.forEach(
                 key -> steps.add(asRead(key, committed.answer(keys.size(), ops.getLast()))));
           }
-          if (result.ending() == Ending.COMMITTED) {
-            begun.committed(steps);
-          } else if (result.ending() == Ending.REFUSED) {
-            begun.refused();
+          if (result.outcome() == TxnOutcome.COMMITTED) {
+            pending.committed(steps);
+          } else if (result.outcome() == TxnOutcome.REFUSED) {
+            pending.refused();
           }
           done.run();
         });

@@ -10,7 +10,7 @@ import dev.flotilla.range.KeyInterval;
 import dev.flotilla.range.RangeOrder;
 import dev.flotilla.simulation.check.KeyHistory;
 import dev.flotilla.simulation.world.Balancer;
-import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.CoverageMark;
 import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
 import java.util.Objects;
@@ -23,14 +23,14 @@ import java.util.TreeMap;
  * MergingScan}, and checks the listing against the {@link KeyHistory}.
  */
 final class ListClient extends SequentialClient {
-  private static final KeyInterval ALL = KeyInterval.ofPrefix(KeyHistory.CHECKED);
+  private static final KeyInterval ALL = KeyInterval.ofPrefix(KeyHistory.CHECKED_PREFIX);
   private static final CallOptions OPTIONS = new CallOptions(2_000_000_000L, null);
   private static final long TIMEOUT_MILLIS = 3_000;
 
   private final KvWorkload kv;
   private final SortedMap<ByteString, ByteString> listed = new TreeMap<>(RangeOrder.BYTES);
-  private long since;
-  private long activations;
+  private long changesAtStart;
+  private long migrationsAtStart;
 
   ListClient(World world, WorkloadPlan plan, KvWorkload kv, SplittableRandom random) {
     super(world, plan, random);
@@ -41,8 +41,8 @@ final class ListClient extends SequentialClient {
   void begin() {
     busy = true;
     listed.clear();
-    since = kv.keys.count();
-    activations = kv.owners.activations();
+    changesAtStart = kv.keyHistory.changeCount();
+    migrationsAtStart = kv.owners.activations();
     readPage(ALL, 3 + random.nextInt(2 * plan.keys()));
   }
 
@@ -56,13 +56,13 @@ final class ListClient extends SequentialClient {
           var _ = scan.page(new KvRequest.Scan(range, limit, true), OPTIONS).thenAccept(reply);
         },
         TIMEOUT_MILLIS,
-        answer -> world.check(() -> answered(answer, limit)),
+        response -> world.check(() -> onPage(response, limit)),
         this::end);
   }
 
-  private void answered(KvAnswer answer, int limit) {
-    if (!(answer instanceof KvAnswer.Keys page)) {
-      marks.hit(Mark.COMMAND_REFUSED);
+  private void onPage(KvAnswer response, int limit) {
+    if (!(response instanceof KvAnswer.Keys page)) {
+      marks.hit(CoverageMark.COMMAND_REFUSED);
       end();
       return;
     }
@@ -77,13 +77,13 @@ final class ListClient extends SequentialClient {
       readPage(ALL.startingAt(next), limit);
       return;
     }
-    marks.hitIf(kv.owners.activations() > activations, Mark.LIST_ACROSS_MOVE);
-    kv.keys.checkList(listed, since);
+    marks.hitIf(kv.owners.activations() > migrationsAtStart, CoverageMark.LIST_ACROSS_MOVE);
+    kv.keyHistory.checkList(listed, changesAtStart);
     end();
   }
 
   private void end() {
     busy = false;
-    think();
+    scheduleNext();
   }
 }

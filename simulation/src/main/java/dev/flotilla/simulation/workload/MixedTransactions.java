@@ -15,7 +15,7 @@ import java.util.stream.IntStream;
  */
 final class MixedTransactions {
   static final List<String> KEYS =
-      IntStream.range(0, 4).mapToObj(i -> Operations.EXPIRING + i).toList();
+      IntStream.range(0, 4).mapToObj(i -> Operations.EXPIRING_PREFIX + i).toList();
 
   private static final int MAX_OPS = 5;
   private static final int MAX_TTL_MILLIS = 100;
@@ -35,12 +35,12 @@ final class MixedTransactions {
     caller.send(new KvRequest.Txn(ops), _ -> done.run());
   }
 
-  private static String expiring(SplittableRandom random) {
+  private static String randomExpiringKey(SplittableRandom random) {
     return KEYS.get(random.nextInt(KEYS.size()));
   }
 
   private Command operation(SplittableRandom random) {
-    String key = expiring(random);
+    String key = randomExpiringKey(random);
     int ttlMillis = 1 + random.nextInt(MAX_TTL_MILLIS);
     Command put = TxnOps.put(key, "v", Conditions.NONE, ttlMillis);
     return switch (random.nextInt(10)) {

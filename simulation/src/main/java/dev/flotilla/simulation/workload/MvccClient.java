@@ -11,7 +11,7 @@ import dev.flotilla.proto.mvcc.v1.RangeResponse;
 import dev.flotilla.proto.mvcc.v1.Status;
 import dev.flotilla.simulation.model.MvccModel;
 import dev.flotilla.simulation.model.RandomMvccRequests;
-import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.CoverageMark;
 import dev.flotilla.simulation.world.Protobufs;
 import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
@@ -28,47 +28,47 @@ final class MvccClient extends SequentialClient {
   private static final int MAX_ATTEMPTS = 12;
 
   /** The highest index and revision acknowledged to any client of a group. */
-  static final class Known {
+  static final class HighWatermark {
     private long index;
     private long revision;
   }
 
   private final MvccModel model;
-  private final Known known;
+  private final HighWatermark watermark;
   private final RandomMvccRequests generator;
   private final GroupRequests requests;
   private final long id;
   private long seq;
-  private int answered;
+  private int completedCount;
 
   MvccClient(
       World world,
       int group,
       WorkloadPlan plan,
       MvccModel model,
-      Known known,
+      HighWatermark watermark,
       SplittableRandom random) {
     super(world, plan, random);
     this.model = model;
-    this.known = known;
+    this.watermark = watermark;
     this.generator = new RandomMvccRequests(random.split());
     this.requests = new GroupRequests(world, group, random.split());
     this.id = random.nextLong() | 1;
   }
 
-  int answered() {
-    return answered;
+  int completedCount() {
+    return completedCount;
   }
 
   @Override
   void begin() {
     if (random.nextInt(100) < plan.readPercent()) {
-      read(generator.range(known.revision).build(), this::think);
+      read(generator.range(watermark.revision).build(), this::scheduleNext);
       return;
     }
     seq++;
     Command command =
-        generator.command(known.revision).toBuilder()
+        generator.command(watermark.revision).toBuilder()
             .setClientIdLow(id)
             .setSeq(seq)
             .setAckedBelow(seq)
@@ -81,7 +81,7 @@ final class MvccClient extends SequentialClient {
             checkFresh(reply, result.getRevision(), before);
           }
         },
-        this::think);
+        this::scheduleNext);
   }
 
   /** Runs a linearizable read, with a limited number of attempts. */
@@ -97,20 +97,21 @@ final class MvccClient extends SequentialClient {
         done);
   }
 
-  private void send(Request.Builder request, BiConsumer<Reply, Known> check, Runnable done) {
+  private void send(
+      Request.Builder request, BiConsumer<Reply, HighWatermark> check, Runnable done) {
     busy = true;
-    Known before = new Known();
-    before.index = known.index;
-    before.revision = known.revision;
+    HighWatermark before = new HighWatermark();
+    before.index = watermark.index;
+    before.revision = watermark.revision;
     requests.send(
         request.setTimeoutMillis(TIMEOUT_MILLIS).build(),
         MAX_ATTEMPTS,
         reply -> {
           busy = false;
           if (reply == null) {
-            marks.hit(Mark.COMMAND_UNKNOWN);
+            marks.hit(CoverageMark.COMMAND_UNKNOWN);
           } else {
-            answered++;
+            completedCount++;
             world.check(() -> check.accept(reply, before));
           }
           done.run();
@@ -118,22 +119,22 @@ final class MvccClient extends SequentialClient {
   }
 
   /** Checks that a reply reflects everything acknowledged before its request. */
-  private void checkFresh(Reply reply, long revision, Known before) {
+  private void checkFresh(Reply reply, long revision, HighWatermark before) {
     if (revision < before.revision || reply.getIndex() < before.index) {
       throw new Violation(
           "answers show what was acknowledged before",
           "revision %d at %d, after %d at %d"
               .formatted(revision, reply.getIndex(), before.revision, before.index));
     }
-    known.index = Math.max(known.index, reply.getIndex());
-    known.revision = Math.max(known.revision, revision);
+    watermark.index = Math.max(watermark.index, reply.getIndex());
+    watermark.revision = Math.max(watermark.revision, revision);
   }
 
   private void checkRange(RangeRequest range, QueryResult result) {
     switch (result.getStatus()) {
       case STATUS_OK -> {
         long revision = range.getRevision() <= 0 ? result.getRevision() : range.getRevision();
-        marks.hitIf(revision < result.getRevision(), Mark.PAST_REVISION_READ);
+        marks.hitIf(revision < result.getRevision(), CoverageMark.PAST_REVISION_READ);
         RangeResponse expected = model.rangeAt(range, revision);
         if (!result.getRange().getResponse().equals(expected)) {
           throw new Violation(
@@ -143,7 +144,7 @@ final class MvccClient extends SequentialClient {
         }
       }
       case STATUS_COMPACTED -> {
-        marks.hit(Mark.COMPACTED_REVISION_REFUSED);
+        marks.hit(CoverageMark.COMPACTED_REVISION_REFUSED);
         if (range.getRevision() <= 0 || range.getRevision() >= model.compacted()) {
           throw new Violation("only compacted history is refused", range + " " + result);
         }

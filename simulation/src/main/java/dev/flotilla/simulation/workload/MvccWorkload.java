@@ -7,7 +7,7 @@ import dev.flotilla.simulation.model.MvccModel;
 import dev.flotilla.simulation.model.MvccRequests;
 import dev.flotilla.simulation.model.RandomMvccRequests;
 import dev.flotilla.simulation.world.Balancer;
-import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.CoverageMark;
 import dev.flotilla.simulation.world.World;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,15 +25,15 @@ public final class MvccWorkload extends Workload {
 
   private final Map<Integer, MvccCommandChecker> checkers = new TreeMap<>();
   private final List<MvccClient> clients = new ArrayList<>();
-  private final Map<Integer, MvccClient> lastReaders = new TreeMap<>();
+  private final Map<Integer, MvccClient> finalReaders = new TreeMap<>();
 
   /** The revision that each group's watchers must reach by the end of the run. */
-  private final Map<Integer, Long> lastRevisions = new TreeMap<>();
+  private final Map<Integer, Long> finalRevisions = new TreeMap<>();
 
   public MvccWorkload(World world, WorkloadPlan plan, List<Integer> groups) {
     super(world);
     groups.forEach(group -> checkers.put(group, new MvccCommandChecker(group, world.marks())));
-    Map<Integer, MvccClient.Known> known = new TreeMap<>();
+    Map<Integer, MvccClient.HighWatermark> watermarks = new TreeMap<>();
     for (int i = 0; i < plan.clients() + groups.size(); i++) {
       int group = groups.get(i % groups.size());
       MvccClient client =
@@ -42,23 +42,23 @@ public final class MvccWorkload extends Workload {
               group,
               plan,
               checker(group).model(),
-              known.computeIfAbsent(group, _ -> new MvccClient.Known()),
+              watermarks.computeIfAbsent(group, _ -> new MvccClient.HighWatermark()),
               world.randomStream(9_000 + i, 1));
       if (i < plan.clients()) {
         clients.add(client);
       } else {
-        lastReaders.put(group, client);
+        finalReaders.put(group, client);
       }
     }
     for (int group : groups) {
       SplittableRandom random = world.randomStream(9_500 + group, 1);
       RandomMvccRequests generator = new RandomMvccRequests(random);
       for (int i = 0; i < WATCHERS; i++) {
-        SplittableRandom own = random.split();
+        SplittableRandom watcherRandom = random.split();
         ByteString key = i == 0 ? ByteString.EMPTY : generator.key();
         ByteString rangeEnd = i == 0 ? ByteString.EMPTY : MvccRequests.ALL;
         GroupWatcher.Expectation expected = expectation(checker(group).model(), key, rangeEnd);
-        watchers.add(new GroupWatcher(world, group, expected, own, key, rangeEnd));
+        watchers.add(new GroupWatcher(world, group, expected, watcherRandom, key, rangeEnd));
       }
     }
   }
@@ -69,8 +69,8 @@ public final class MvccWorkload extends Workload {
         (from, next) -> model.events(from, next, key, rangeEnd),
         UnaryOperator.identity(),
         revision -> revision < model.compacted(),
-        Mark.NEWS_AWAITED,
-        Mark.WATCH_OUTRUN_BY_COMPACTION);
+        CoverageMark.NEWS_AWAITED,
+        CoverageMark.WATCH_OUTRUN_BY_COMPACTION);
   }
 
   @Override
@@ -86,24 +86,24 @@ public final class MvccWorkload extends Workload {
   @Override
   public void beginFinalRead() {
     super.beginFinalRead();
-    lastReaders.forEach((group, reader) ->
+    finalReaders.forEach((group, reader) ->
         reader.read(
-            MvccRequests.everything().build(),
-            () -> lastRevisions.put(group, checker(group).model().revision())));
+            MvccRequests.allKeys().build(),
+            () -> finalRevisions.put(group, checker(group).model().revision())));
   }
 
   @Override
   public boolean isFinalReadComplete() {
-    return lastRevisions.size() == lastReaders.size()
-        && lastReaders.values().stream().allMatch(reader -> reader.answered() == 1)
+    return finalRevisions.size() == finalReaders.size()
+        && finalReaders.values().stream().allMatch(reader -> reader.completedCount() == 1)
         && watchers.stream()
             .allMatch(watcher ->
-                watcher.position() > lastRevisions.getOrDefault(watcher.group, Long.MAX_VALUE));
+                watcher.position() > finalRevisions.getOrDefault(watcher.group, Long.MAX_VALUE));
   }
 
   @Override
   public String finalReadProgress() {
-    return "revisions " + lastRevisions;
+    return "revisions " + finalRevisions;
   }
 
   @Override
@@ -124,6 +124,6 @@ public final class MvccWorkload extends Workload {
 
   @Override
   public int checkHistory() {
-    return clients.stream().mapToInt(MvccClient::answered).sum();
+    return clients.stream().mapToInt(MvccClient::completedCount).sum();
   }
 }

@@ -26,7 +26,7 @@ final class Operations {
    */
   private static final int FINAL_READ_RESERVE = 10;
 
-  private static final int DRAWS = 8;
+  private static final int MAX_KEY_ATTEMPTS = 8;
 
   /** Every third key is a counter. */
   private static final int COUNTER_EVERY = 3;
@@ -36,22 +36,22 @@ final class Operations {
    */
   private static final long COUNTER_SPACING = 1_000_000;
 
-  static final String EXPIRING = "expiring-";
+  static final String EXPIRING_PREFIX = "expiring-";
 
   /** A generated operation, both as a request and as the action to record in the history. */
-  record Drawn(String key, KvRequest request, Action action) {
+  record Operation(String key, KvRequest request, Action action) {
     /**
      * Returns whether the operation belongs in the checked history, which excludes keys with a TTL.
      */
     boolean isRecorded() {
-      return !key.startsWith(EXPIRING);
+      return !key.startsWith(EXPIRING_PREFIX);
     }
 
-    boolean lease() {
+    boolean isLeaseRead() {
       return request instanceof KvRequest.Read get && get.consistency() == Consistency.LEASE;
     }
 
-    boolean conditional() {
+    boolean isConditional() {
       return switch (action) {
         case Action.Put put -> !put.condition().equals(Condition.NONE);
         case Action.Delete delete -> !delete.condition().equals(Condition.NONE);
@@ -64,7 +64,7 @@ final class Operations {
   private final Recorder recorder;
   private final boolean leases;
   private final Map<String, Long> revisions = new TreeMap<>();
-  private long values;
+  private long valueCounter;
 
   Operations(WorkloadPlan plan, Recorder recorder, boolean leases) {
     this.plan = plan;
@@ -76,25 +76,25 @@ final class Operations {
     return "key-" + number;
   }
 
-  static Drawn read(String key, Consistency consistency) {
+  static Operation read(String key, Consistency consistency) {
     KvRequest get = KvRequest.Read.ofValue(bytes(key), KvRequest.INLINE_BYTES, consistency);
-    return new Drawn(key, get, new Action.Get());
+    return new Operation(key, get, new Action.Get());
   }
 
-  private static Drawn put(
+  private static Operation put(
       String key, String name, byte[] value, Condition condition, int ttlMillis) {
     KvRequest put = KeyWrites.put(bytes(key), value, precondition(condition), ttlMillis);
-    return new Drawn(key, put, new Action.Put(name, condition));
+    return new Operation(key, put, new Action.Put(name, condition));
   }
 
   /**
    * Generates an operation, or returns null if all keys tried have reached their operation limit.
    */
-  @Nullable Drawn draw(SplittableRandom random) {
+  @Nullable Operation generate(SplittableRandom random) {
     if (random.nextInt(100) < plan.expiringPercent()) {
-      return expiring(random);
+      return expiringKeyOperation(random);
     }
-    for (int i = 0; i < DRAWS; i++) {
+    for (int i = 0; i < MAX_KEY_ATTEMPTS; i++) {
       String key = key(random.nextInt(plan.keys()));
       if (recorder.remainingCapacity(key) > FINAL_READ_RESERVE) {
         return random.nextInt(100) < plan.readPercent() ? get(key, random) : write(key, random);
@@ -103,23 +103,23 @@ final class Operations {
     return null;
   }
 
-  private Drawn get(String key, SplittableRandom random) {
+  private Operation get(String key, SplittableRandom random) {
     boolean lease = leases && random.nextInt(100) < plan.leasePercent();
     return read(key, lease ? Consistency.LEASE : Consistency.LINEARIZABLE);
   }
 
-  private Drawn write(String key, SplittableRandom random) {
+  private Operation write(String key, SplittableRandom random) {
     Condition condition = condition(key, random);
     if (random.nextInt(5) == 0) {
-      return new Drawn(
+      return new Operation(
           key,
-          KeyWrites.delete(bytes(key), precondition(condition), values % 2 == 0),
+          KeyWrites.delete(bytes(key), precondition(condition), valueCounter % 2 == 0),
           new Action.Delete(condition));
     }
     if (isCounter(key)) {
-      return count(key, condition, random);
+      return counterWrite(key, condition, random);
     }
-    String value = "v" + ++values;
+    String value = "v" + ++valueCounter;
     return put(key, value, value(value, random), condition, 0);
   }
 
@@ -131,14 +131,14 @@ final class Operations {
    * Generates a write to a counter, usually an increment. An occasional put checks that increments
    * continue from the stored value.
    */
-  private Drawn count(String key, Condition condition, SplittableRandom random) {
+  private Operation counterWrite(String key, Condition condition, SplittableRandom random) {
     if (!condition.equals(Condition.NONE) || random.nextInt(8) == 0) {
-      String value = Long.toString(++values * COUNTER_SPACING);
+      String value = Long.toString(++valueCounter * COUNTER_SPACING);
       return put(key, value, bytes(value), condition, 0);
     }
     long by = random.nextInt(-5, 10);
     long min = random.nextBoolean() ? 0 : Long.MIN_VALUE;
-    return new Drawn(key, KeyWrites.add(bytes(key), by, min), new Action.Increment(by, min));
+    return new Operation(key, KeyWrites.add(bytes(key), by, min), new Action.Increment(by, min));
   }
 
   /** Returns the name followed by a space and random padding, so that values differ in size. */
@@ -167,21 +167,21 @@ final class Operations {
     };
   }
 
-  private Drawn expiring(SplittableRandom random) {
-    String key = EXPIRING + random.nextInt(20);
+  private Operation expiringKeyOperation(SplittableRandom random) {
+    String key = EXPIRING_PREFIX + random.nextInt(20);
     if (random.nextBoolean()) {
       return read(key, Consistency.LINEARIZABLE);
     }
-    String value = "v" + ++values;
-    if (values % 4 == 0) {
-      return new Drawn(
+    String value = "v" + ++valueCounter;
+    if (valueCounter % 4 == 0) {
+      return new Operation(
           key, KeyWrites.getAndTouch(bytes(key), 50 + random.nextInt(4_000)), new Action.Get());
     }
     return put(key, value, value(value, random), Condition.NONE, 50 + random.nextInt(4_000));
   }
 
   /** Remembers the key's last seen revision, so that later conditional writes can succeed. */
-  void learn(String key, KvAnswer answer) {
+  void recordRevision(String key, KvAnswer answer) {
     long revision =
         switch (answer) {
           case KvAnswer.Written written -> written.revision();
@@ -192,11 +192,11 @@ final class Operations {
           case KvAnswer.Absent _,
               KvAnswer.Keys _,
               KvAnswer.Sums _,
-              KvAnswer.Counted _,
-              KvAnswer.Due _,
+              KvAnswer.KeyCounts _,
+              KvAnswer.DueKeys _,
               KvAnswer.Failed _ ->
               0;
-          case KvAnswer.Committed _, KvAnswer.OpFailed _, KvAnswer.Claimed _ -> 0;
+          case KvAnswer.Committed _, KvAnswer.OpFailed _, KvAnswer.KeyReserved _ -> 0;
         };
     if (revision > 0) {
       revisions.put(key, revision);
@@ -204,20 +204,21 @@ final class Operations {
   }
 
   /** Converts a response of the store to the form that the history records. */
-  static Answer answer(Action action, KvAnswer answer) {
+  static Answer toHistoryAnswer(Action action, KvAnswer answer) {
     return switch (answer) {
       case KvAnswer.Written added when action instanceof Action.Increment ->
-          new Answer.Counted(added.revision(), added.existed(), added.result().getNumber());
+          new Answer.Incremented(added.revision(), added.existed(), added.result().getNumber());
       case KvAnswer.Written written -> new Answer.Written(written.revision(), written.existed());
       case KvAnswer.ConditionFailed failed -> new Answer.ConditionFailed(failed.revision());
       case KvAnswer.Found found -> new Answer.Found(name(found.value()), found.revision());
-      case KvAnswer.OutOfBounds refused -> new Answer.TooLow(refused.revision(), refused.value());
+      case KvAnswer.OutOfBounds refused ->
+          new Answer.BelowMinimum(refused.revision(), refused.value());
       case KvAnswer.Absent absent -> new Answer.Absent();
       case KvAnswer.Returned returned ->
           new Answer.Found(name(returned.value()), returned.revision());
-      case KvAnswer.Keys _, KvAnswer.Sums _, KvAnswer.Counted _, KvAnswer.Due _ ->
+      case KvAnswer.Keys _, KvAnswer.Sums _, KvAnswer.KeyCounts _, KvAnswer.DueKeys _ ->
           throw new IllegalArgumentException("unexpected key list");
-      case KvAnswer.Committed _, KvAnswer.OpFailed _, KvAnswer.Claimed _ ->
+      case KvAnswer.Committed _, KvAnswer.OpFailed _, KvAnswer.KeyReserved _ ->
           throw new IllegalArgumentException("unexpected answer of a transaction");
       case KvAnswer.Failed failed -> throw new IllegalArgumentException("no answer: " + failed);
     };

@@ -32,15 +32,15 @@ final class PlainReader extends SequentialClient {
   @Override
   void begin() {
     String key = keys.get(random.nextInt(keys.size()));
-    long since = history.count();
+    long changesAtStart = history.changeCount();
     caller.send(
         TxnOps.plainGet(key),
         result -> {
           if (result.answer() != null) {
             ByteString value = result.answer() instanceof KvAnswer.Found it ? it.value() : null;
-            history.checkRead(ByteString.copyFromUtf8(key), value, since);
+            history.checkRead(ByteString.copyFromUtf8(key), value, changesAtStart);
           }
         });
-    think();
+    scheduleNext();
   }
 }

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
-import dev.flotilla.control.quota.QuotaSurvey;
+import dev.flotilla.control.quota.QuotaUsageCollector;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.proto.kv.v1.Get;
 import dev.flotilla.proto.kv.v1.Query;
@@ -14,11 +14,11 @@ import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.operation.Conditions;
 import dev.flotilla.raft.fsm.StateMachine;
 import dev.flotilla.simulation.check.KeyHistory;
-import dev.flotilla.simulation.check.MetaChecker;
+import dev.flotilla.simulation.check.MetadataChecker;
 import dev.flotilla.simulation.check.QuotaChecks;
 import dev.flotilla.simulation.world.Balancer;
+import dev.flotilla.simulation.world.CoverageMark;
 import dev.flotilla.simulation.world.Host;
-import dev.flotilla.simulation.world.Mark;
 import dev.flotilla.simulation.world.Protobufs;
 import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
@@ -38,23 +38,23 @@ import java.util.function.Consumer;
  * cause a write to fail.
  */
 final class QuotaClient extends SequentialClient {
-  private static final String TENANT = "tenant/";
+  private static final String TENANT_PREFIX = "tenant/";
 
   /** The prefixes that sort immediately before and after the cache prefix. */
-  private static final List<String> NEIGHBOURS = List.of("cache.", "cache0");
+  private static final List<String> ADJACENT_PREFIXES = List.of("cache.", "cache0");
 
   private static final List<Quota> QUOTAS =
       List.of(
-          quota(QuotaChecks.CACHE, 1_500).setEvicts(true).build(),
-          quota(TENANT, 600).build(),
-          quota(QuotaChecks.MIXED, 1_500).setEvicts(true).setOnlyVolatile(true).build(),
+          quota(QuotaChecks.CACHE_PREFIX, 1_500).setEvicts(true).build(),
+          quota(TENANT_PREFIX, 600).build(),
+          quota(QuotaChecks.MIXED_PREFIX, 1_500).setEvicts(true).setOnlyVolatile(true).build(),
           quota("redis/", Long.MAX_VALUE).build(),
-          quota(KeyHistory.CHECKED.toStringUtf8(), Long.MAX_VALUE).build(),
+          quota(KeyHistory.CHECKED_PREFIX.toStringUtf8(), Long.MAX_VALUE).build(),
           quota("hot", Long.MAX_VALUE).build());
 
   private static final int CACHE_KEYS = 100;
 
-  private final MetaChecker meta;
+  private final MetadataChecker metaChecker;
   private final Consumer<Quota> operator;
 
   /**
@@ -65,9 +65,10 @@ final class QuotaClient extends SequentialClient {
 
   private int operations;
 
-  QuotaClient(World world, WorkloadPlan plan, MetaChecker meta, Consumer<Quota> operator) {
+  QuotaClient(
+      World world, WorkloadPlan plan, MetadataChecker metaChecker, Consumer<Quota> operator) {
     super(world, plan, world.randomStream(26_000, 0));
-    this.meta = meta;
+    this.metaChecker = metaChecker;
     this.operator = operator;
   }
 
@@ -78,18 +79,19 @@ final class QuotaClient extends SequentialClient {
   @Override
   void begin() {
     operations++;
-    changeSomeQuota();
+    maybeChangeQuota();
     for (int i = 0; i < 3; i++) {
-      byte[] key = Operations.bytes(QuotaChecks.CACHE + random.nextInt(CACHE_KEYS));
+      byte[] key = Operations.bytes(QuotaChecks.CACHE_PREFIX + random.nextInt(CACHE_KEYS));
       int ttlMillis = random.nextInt(4) == 0 ? 1 + random.nextInt(500) : 0;
       var _ = send(KeyWrites.put(key, new byte[random.nextInt(100)], Conditions.NONE, ttlMillis));
     }
     writeMixedKey();
-    String prefix = random.nextBoolean() ? TENANT : NEIGHBOURS.get(random.nextInt(2));
+    String prefix = random.nextBoolean() ? TENANT_PREFIX : ADJACENT_PREFIXES.get(random.nextInt(2));
     KvRequest.Write write =
         KeyWrites.put(Operations.bytes(prefix + operations), new byte[50], Conditions.NONE, 0);
-    var _ = send(write).thenAccept(answer -> world.check(() -> note(write.key(), answer)));
-    think();
+    var _ =
+        send(write).thenAccept(response -> world.check(() -> recordOutcome(write.key(), response)));
+    scheduleNext();
   }
 
   /** Writes a key with or without a TTL under the quota that may evict only keys with a TTL. */
@@ -97,8 +99,8 @@ final class QuotaClient extends SequentialClient {
     boolean hasTtl = random.nextInt(4) > 0;
     String key =
         hasTtl
-            ? QuotaChecks.VOLATILE + random.nextInt(CACHE_KEYS)
-            : QuotaChecks.MIXED + random.nextInt(15);
+            ? QuotaChecks.VOLATILE_PREFIX + random.nextInt(CACHE_KEYS)
+            : QuotaChecks.MIXED_PREFIX + random.nextInt(15);
     var _ =
         send(
             KeyWrites.put(
@@ -108,8 +110,8 @@ final class QuotaClient extends SequentialClient {
                 hasTtl ? 3_600_000 : 0));
   }
 
-  private void changeSomeQuota() {
-    ClusterState state = meta.state();
+  private void maybeChangeQuota() {
+    ClusterState state = metaChecker.state();
     Quota quota = QUOTAS.get(operations % QUOTAS.size());
     if (state != null
         && state.quotas().stream().map(Quota::getPrefix).noneMatch(quota.getPrefix()::equals)) {
@@ -126,16 +128,16 @@ final class QuotaClient extends SequentialClient {
     return balancer.process().router().execute(request, CallOptions.DEFAULT);
   }
 
-  private void note(ByteString key, KvAnswer answer) {
-    if (answer instanceof KvAnswer.Failed failed
+  private void recordOutcome(ByteString key, KvAnswer response) {
+    if (response instanceof KvAnswer.Failed failed
         && failed.code() == KvAnswer.FailureCode.QUOTA_EXCEEDED) {
-      marks.hit(Mark.WRITE_BEYOND_QUOTA);
-      if (!key.toStringUtf8().startsWith(TENANT)) {
+      marks.hit(CoverageMark.WRITE_BEYOND_QUOTA);
+      if (!key.toStringUtf8().startsWith(TENANT_PREFIX)) {
         throw new Violation("a quota refuses only its own keys", key.toStringUtf8());
       }
     }
-    if (!answer.outcome().isUnknown()) {
-      outcomes.put(key, answer.outcome() == KvAnswer.OutcomeCode.APPLIED);
+    if (!response.outcome().isUnknown()) {
+      outcomes.put(key, response.outcome() == KvAnswer.OutcomeCode.APPLIED);
     }
   }
 
@@ -144,9 +146,9 @@ final class QuotaClient extends SequentialClient {
    * the last slot migration.
    */
   void checkAtEnd() {
-    ClusterState state = Objects.requireNonNull(meta.state());
+    ClusterState state = Objects.requireNonNull(metaChecker.state());
     Map<Integer, StateMachine> leaders = new TreeMap<>();
-    for (int group : QuotaSurvey.groupsOf(state)) {
+    for (int group : QuotaUsageCollector.groupsOf(state)) {
       Host leader = Objects.requireNonNull(world.leader(group));
       leaders.put(group, Objects.requireNonNull(leader.stateMachine(group)));
     }
@@ -158,7 +160,7 @@ final class QuotaClient extends SequentialClient {
       Status found = Protobufs.parse(QueryResult.parser(), owner.queryOwn(get, 0)).getStatus();
       if (found != (applied ? Status.STATUS_OK : Status.STATUS_NOT_FOUND)) {
         throw new Violation(
-            applied ? QuotaChecks.ONLY_THE_CACHE : "a refused write has no effect",
+            applied ? QuotaChecks.EVICTION_RULE : "a refused write has no effect",
             key.toStringUtf8() + " is " + found);
       }
     });

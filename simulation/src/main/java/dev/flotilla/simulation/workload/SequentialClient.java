@@ -1,6 +1,6 @@
 package dev.flotilla.simulation.workload;
 
-import dev.flotilla.simulation.world.Marks;
+import dev.flotilla.simulation.world.CoverageMarks;
 import dev.flotilla.simulation.world.World;
 import java.util.SplittableRandom;
 
@@ -10,39 +10,39 @@ import java.util.SplittableRandom;
  */
 abstract class SequentialClient {
   final World world;
-  final Marks marks;
+  final CoverageMarks marks;
   final WorkloadPlan plan;
   final SplittableRandom random;
   boolean busy;
-  private int left;
+  private int remainingOperations;
 
   SequentialClient(World world, WorkloadPlan plan, SplittableRandom random) {
     this.world = world;
     this.marks = world.marks();
     this.plan = plan;
     this.random = random;
-    this.left = plan.operations();
+    this.remainingOperations = plan.operations();
   }
 
   /**
-   * Begins an operation. The implementation calls {@link #think} when the next operation may be
-   * scheduled.
+   * Begins an operation. The implementation calls {@link #scheduleNext} when the next operation may
+   * be scheduled.
    */
   abstract void begin();
 
-  final void think() {
+  final void scheduleNext() {
     long pause = (long) (-Math.log(1 - random.nextDouble()) * plan.thinkMillis() * 1e6);
     world.timeline().after(pause, this::next);
   }
 
   private void next() {
-    if (left > 0) {
-      left--;
+    if (remainingOperations > 0) {
+      remainingOperations--;
       begin();
     }
   }
 
   void stop() {
-    left = 0;
+    remainingOperations = 0;
   }
 }

@@ -9,7 +9,7 @@ import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.history.Action;
 import dev.flotilla.history.Recorder;
 import dev.flotilla.simulation.world.Balancer;
-import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.CoverageMark;
 import dev.flotilla.simulation.world.World;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
@@ -27,7 +27,7 @@ final class SimulatedClient extends SequentialClient {
    * A timeout longer than the router's, so a missing response means that the router's process has
    * ended.
    */
-  private static final long ANSWER_TIMEOUT_MILLIS = CALL_TIMEOUT_NANOS / 1_000_000 + 500;
+  private static final long RESPONSE_TIMEOUT_MILLIS = CALL_TIMEOUT_NANOS / 1_000_000 + 500;
 
   private static final int MAX_ATTEMPTS = 4;
 
@@ -46,10 +46,10 @@ final class SimulatedClient extends SequentialClient {
 
   private final Operations operations;
   private final Recorder.Worker worker;
-  private final ReadsCheck reads;
+  private final ReadFreshnessCheck reads;
   private final boolean assignsOwnSeq;
-  private final long clientHigh;
-  private final long clientLow;
+  private final long clientIdHigh;
+  private final long clientIdLow;
   private long seq;
   private Sender sender = Router::execute;
 
@@ -67,15 +67,15 @@ final class SimulatedClient extends SequentialClient {
       WorkloadPlan plan,
       Operations operations,
       Recorder.Worker worker,
-      ReadsCheck reads,
+      ReadFreshnessCheck reads,
       SplittableRandom random) {
     super(world, plan, random);
     this.operations = operations;
     this.worker = worker;
     this.reads = reads;
     this.assignsOwnSeq = random.nextInt(100) < plan.ownIdentityPercent();
-    this.clientHigh = random.nextLong();
-    this.clientLow = random.nextLong() | 1;
+    this.clientIdHigh = random.nextLong();
+    this.clientIdLow = random.nextLong() | 1;
   }
 
   /** Submits a request to a router, either directly or in a batch. */
@@ -84,101 +84,111 @@ final class SimulatedClient extends SequentialClient {
     CompletableFuture<KvAnswer> send(Router router, KvRequest request, CallOptions options);
   }
 
-  void sendWith(Sender other) {
+  void setSender(Sender other) {
     sender = other;
   }
 
   @Override
   void begin() {
-    Operations.Drawn drawn = operations.draw(random);
-    if (drawn == null) {
+    Operations.Operation operation = operations.generate(random);
+    if (operation == null) {
       return;
     }
     busy = true;
     @Nullable CallerIdentity identity = null;
-    if (assignsOwnSeq && drawn.request().command()) {
+    if (assignsOwnSeq && operation.request().command()) {
       boolean reuse =
-          seq > 0 && drawn.action() instanceof Action.Put && random.nextInt(REUSE_SEQ_EVERY) == 0;
+          seq > 0
+              && operation.action() instanceof Action.Put
+              && random.nextInt(REUSE_SEQ_EVERY) == 0;
       seq = reuse ? seq : seq + 1;
-      identity = new CallerIdentity(clientHigh, clientLow, seq, Math.min(ackedBelow, seq));
+      identity = new CallerIdentity(clientIdHigh, clientIdLow, seq, Math.min(ackedBelow, seq));
     }
     Recorder.Pending pending =
-        drawn.isRecorded() ? worker.begin(drawn.key(), drawn.action()) : null;
-    attempt(new Call(drawn, identity, pending, reads.begin(drawn.key())), random.nextInt(1_000), 1);
+        operation.isRecorded() ? worker.begin(operation.key(), operation.action()) : null;
+    attempt(
+        new Call(operation, identity, pending, reads.begin(operation.key())),
+        random.nextInt(1_000),
+        1);
   }
 
   private record Call(
-      Operations.Drawn drawn,
+      Operations.Operation operation,
       @Nullable CallerIdentity identity,
       Recorder.@Nullable Pending pending,
-      ReadsCheck.Since since) {}
+      ReadFreshnessCheck.Watermark watermark) {}
 
   private void attempt(Call call, int balancerIndex, int attempt) {
     Balancer balancer = world.balancers().get(balancerIndex % world.balancers().size());
     CallOptions options = new CallOptions(CALL_TIMEOUT_NANOS, call.identity());
     balancer.<KvAnswer>call(
-        reply -> sender.send(balancer.router(), call.drawn().request(), options).thenAccept(reply),
-        ANSWER_TIMEOUT_MILLIS,
-        answer -> answered(call, balancerIndex, attempt, answer),
-        () -> inDoubt(call, balancerIndex, attempt));
+        reply ->
+            sender.send(balancer.router(), call.operation().request(), options).thenAccept(reply),
+        RESPONSE_TIMEOUT_MILLIS,
+        response -> onResponse(call, balancerIndex, attempt, response),
+        () -> onUnknownOutcome(call, balancerIndex, attempt));
   }
 
-  private void answered(Call call, int balancerIndex, int attempt, KvAnswer answer) {
+  private void onResponse(Call call, int balancerIndex, int attempt, KvAnswer response) {
     world
         .trace()
-        .event(0, call.drawn().action().describe(), worker.process(), answer.term(), attempt);
-    if (answer instanceof KvAnswer.Failed failed) {
+        .event(0, call.operation().action().describe(), worker.process(), response.term(), attempt);
+    if (response instanceof KvAnswer.Failed failed) {
       marks.hit(
-          failed.outcome() == OutcomeCode.UNKNOWN ? Mark.COMMAND_UNKNOWN : Mark.COMMAND_REFUSED);
+          failed.outcome() == OutcomeCode.UNKNOWN
+              ? CoverageMark.COMMAND_UNKNOWN
+              : CoverageMark.COMMAND_REFUSED);
       if (failed.outcome() == OutcomeCode.UNKNOWN) {
-        inDoubt(call, balancerIndex, attempt);
+        onUnknownOutcome(call, balancerIndex, attempt);
       } else {
         end(call, Recorder.Pending::refused);
       }
       return;
     }
-    marks.hitIf(attempt > 1, Mark.CLIENT_RETRY_APPLIED);
-    operations.learn(call.drawn().key(), answer);
-    reads.answered(call.drawn().key(), call.since(), answer);
-    mark(call, answer);
+    marks.hitIf(attempt > 1, CoverageMark.CLIENT_RETRY_APPLIED);
+    operations.recordRevision(call.operation().key(), response);
+    reads.checkResponse(call.operation().key(), call.watermark(), response);
+    recordCoverage(call, response);
     if (seq - unknownSeq >= MAX_UNACKNOWLEDGED) {
       unknownSeq = 0;
     }
     ackedBelow = unknownSeq == 0 ? seq + 1 : unknownSeq;
-    end(call, pending -> pending.ok(Operations.answer(call.drawn().action(), answer)));
+    end(
+        call,
+        pending -> pending.ok(Operations.toHistoryAnswer(call.operation().action(), response)));
   }
 
-  private void mark(Call call, KvAnswer answer) {
-    switch (answer) {
+  private void recordCoverage(Call call, KvAnswer response) {
+    switch (response) {
       case KvAnswer.Found found -> {
-        marks.hit(Mark.READ_FOUND);
+        marks.hit(CoverageMark.READ_FOUND);
         marks.hitIf(
-            call.since().term() != 0 && found.term() > call.since().term(),
-            Mark.READ_AFTER_CHANGE_OF_LEADER);
-        marks.hitIf(call.drawn().lease(), Mark.LEASE_READ_ANSWERED);
+            call.watermark().term() != 0 && found.term() > call.watermark().term(),
+            CoverageMark.READ_AFTER_CHANGE_OF_LEADER);
+        marks.hitIf(call.operation().isLeaseRead(), CoverageMark.LEASE_READ_ANSWERED);
       }
-      case KvAnswer.Absent absent -> marks.hit(Mark.READ_ABSENT);
-      case KvAnswer.ConditionFailed failed -> marks.hit(Mark.COMPARE_FAILED);
-      case KvAnswer.Written _ when call.drawn().action() instanceof Action.Increment ->
-          marks.hit(Mark.COUNTER_ADDED);
+      case KvAnswer.Absent absent -> marks.hit(CoverageMark.READ_ABSENT);
+      case KvAnswer.ConditionFailed failed -> marks.hit(CoverageMark.COMPARE_FAILED);
+      case KvAnswer.Written _ when call.operation().action() instanceof Action.Increment ->
+          marks.hit(CoverageMark.COUNTER_ADDED);
       case KvAnswer.Written written ->
-          marks.hitIf(call.drawn().conditional(), Mark.COMPARE_SUCCEEDED);
-      case KvAnswer.OutOfBounds refused -> marks.hit(Mark.COUNTER_OUT_OF_BOUNDS);
-      case KvAnswer.Returned returned -> marks.hit(Mark.VALUE_TAKEN);
+          marks.hitIf(call.operation().isConditional(), CoverageMark.COMPARE_SUCCEEDED);
+      case KvAnswer.OutOfBounds refused -> marks.hit(CoverageMark.COUNTER_OUT_OF_BOUNDS);
+      case KvAnswer.Returned returned -> marks.hit(CoverageMark.VALUE_TAKEN);
       case KvAnswer.Keys _,
           KvAnswer.Sums _,
-          KvAnswer.Counted _,
-          KvAnswer.Due _,
+          KvAnswer.KeyCounts _,
+          KvAnswer.DueKeys _,
           KvAnswer.Failed _,
           KvAnswer.Committed _,
           KvAnswer.OpFailed _,
-          KvAnswer.Claimed _ -> {}
+          KvAnswer.KeyReserved _ -> {}
     }
   }
 
-  private void inDoubt(Call call, int balancerIndex, int attempt) {
+  private void onUnknownOutcome(Call call, int balancerIndex, int attempt) {
     if (call.identity() != null && attempt < MAX_ATTEMPTS) {
-      record(call, Recorder.Pending::attemptInDoubt);
+      record(call, Recorder.Pending::markInDoubt);
       attempt(call, balancerIndex + 1, attempt + 1);
       return;
     }
@@ -186,19 +196,19 @@ final class SimulatedClient extends SequentialClient {
     if (call.identity() != null && unknownSeq == 0) {
       unknownSeq = seq;
     }
-    end(call, Recorder.Pending::open);
+    end(call, Recorder.Pending::indeterminate);
   }
 
-  private static void record(Call call, Consumer<Recorder.Pending> what) {
+  private static void record(Call call, Consumer<Recorder.Pending> update) {
     Recorder.Pending pending = call.pending();
     if (pending != null) {
-      what.accept(pending);
+      update.accept(pending);
     }
   }
 
-  private void end(Call call, Consumer<Recorder.Pending> how) {
-    record(call, how);
+  private void end(Call call, Consumer<Recorder.Pending> recordOutcome) {
+    record(call, recordOutcome);
     busy = false;
-    think();
+    scheduleNext();
   }
 }

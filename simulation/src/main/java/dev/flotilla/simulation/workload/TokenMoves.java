@@ -3,7 +3,7 @@ package dev.flotilla.simulation.workload;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
-import dev.flotilla.history.RecordedTransaction.Ending;
+import dev.flotilla.history.RecordedTransaction.TxnOutcome;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.operation.Conditions;
 import dev.flotilla.simulation.check.KeyHistory;
@@ -20,39 +20,39 @@ import java.util.TreeSet;
  * first move.
  */
 final class TokenMoves {
-  private final List<String> places;
-  private final Set<String> refused = new TreeSet<>();
+  private final List<String> keys;
+  private final Set<String> refusedTokens = new TreeSet<>();
   private boolean exists;
-  private int likelyPlace;
+  private int likelyKeyIndex;
   private int moves;
 
   TokenMoves(World world) {
-    places = TxnOps.keys(world.topology(), "token", 2);
+    keys = TxnOps.keys(world.topology(), "token", 2);
   }
 
-  List<String> places() {
-    return places;
+  List<String> keys() {
+    return keys;
   }
 
   void begin(TxnCaller caller, Runnable done) {
     if (exists && caller.random.nextInt(3) == 0) {
-      look(caller, done);
+      checkSnapshot(caller, done);
       return;
     }
-    int to = 1 - likelyPlace;
+    int to = 1 - likelyKeyIndex;
     String token = "t" + ++moves;
     List<Command> ops =
         List.of(
-            TxnOps.delete(places.get(1 - to), Conditions.NONE),
-            TxnOps.put(places.get(to), token, Conditions.NONE, 0));
+            TxnOps.delete(keys.get(1 - to), Conditions.NONE),
+            TxnOps.put(keys.get(to), token, Conditions.NONE, 0));
     caller.send(
-        new KvRequest.Txn(TxnOps.some(ops, 2, caller.random)),
+        new KvRequest.Txn(TxnOps.sample(ops, 2, caller.random)),
         result -> {
-          exists |= result.ending() == Ending.COMMITTED;
-          if (result.ending() == Ending.REFUSED) {
-            refused.add(token);
+          exists |= result.outcome() == TxnOutcome.COMMITTED;
+          if (result.outcome() == TxnOutcome.REFUSED) {
+            refusedTokens.add(token);
           }
-          likelyPlace = to;
+          likelyKeyIndex = to;
           done.run();
         });
   }
@@ -62,21 +62,20 @@ final class TokenMoves {
    * unconditional, so any of their Commit requests still in flight could succeed.
    */
   void checkRefused(KeyHistory history) {
-    for (String place : places) {
-      for (Change change :
-          history.byKey().getOrDefault(ByteString.copyFromUtf8(place), List.of())) {
+    for (String key : keys) {
+      for (Change change : history.byKey().getOrDefault(ByteString.copyFromUtf8(key), List.of())) {
         ByteString token = change.value();
-        if (token != null && refused.contains(token.toStringUtf8())) {
+        if (token != null && refusedTokens.contains(token.toStringUtf8())) {
           throw new Violation("a refused transaction has no effect", change.toString());
         }
       }
     }
   }
 
-  private void look(TxnCaller caller, Runnable done) {
+  private void checkSnapshot(TxnCaller caller, Runnable done) {
     TxnOps.snapshot(
         caller,
-        places,
+        keys,
         found -> {
           if (!found.isEmpty()
               && found.stream().filter(KvAnswer.Found.class::isInstance).count() != 1) {

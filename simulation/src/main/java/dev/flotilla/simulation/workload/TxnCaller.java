@@ -5,9 +5,9 @@ import dev.flotilla.client.routing.CallOptions.CallerIdentity;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.request.KvRequest;
-import dev.flotilla.history.RecordedTransaction.Ending;
+import dev.flotilla.history.RecordedTransaction.TxnOutcome;
 import dev.flotilla.simulation.world.Balancer;
-import dev.flotilla.simulation.world.Mark;
+import dev.flotilla.simulation.world.CoverageMark;
 import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
 import java.util.List;
@@ -29,21 +29,21 @@ final class TxnCaller {
       List.of(30, 30, 60, 60, 60, 60, 120, 120, 120, 120, 250, 250, 250, 500, 1_000, 5_000);
 
   private static final int GRACE_MILLIS = 300;
-  private static final int MAX_TRIES = 3;
-  private static final int TWICE_EVERY = 4;
-  private static final int REPEAT_EVERY = 8;
-  private static final int MAX_REPEAT_MILLIS = 1_500;
+  private static final int MAX_ATTEMPTS = 3;
+  private static final int DUPLICATE_ONE_IN = 4;
+  private static final int RESEND_ONE_IN = 8;
+  private static final int MAX_RESEND_DELAY_MILLIS = 1_500;
 
   /**
    * The outcome of a request.
    *
    * @param answer the response if the request committed, and otherwise null
    */
-  record Result(Ending ending, @Nullable KvAnswer answer) {}
+  record Result(TxnOutcome outcome, @Nullable KvAnswer answer) {}
 
   final SplittableRandom random;
   private final World world;
-  private final boolean numbers;
+  private final boolean assignsOwnSeq;
   private final long id;
   private long seq;
   private boolean stopped;
@@ -52,7 +52,7 @@ final class TxnCaller {
   TxnCaller(World world, WorkloadPlan plan, SplittableRandom random) {
     this.world = world;
     this.random = random;
-    this.numbers = random.nextInt(100) < plan.ownIdentityPercent();
+    this.assignsOwnSeq = random.nextInt(100) < plan.ownIdentityPercent();
     this.id = random.nextLong() | 1;
   }
 
@@ -67,11 +67,11 @@ final class TxnCaller {
 
   void send(KvRequest request, Consumer<Result> done) {
     CallerIdentity identity =
-        numbers && request.command() ? new CallerIdentity(id, id, ++seq, 0) : null;
+        assignsOwnSeq && request.command() ? new CallerIdentity(id, id, ++seq, 0) : null;
     Call call = new Call(request, identity, done);
     call.send();
-    if (identity != null && random.nextInt(TWICE_EVERY) == 0) {
-      world.marks().hit(Mark.NUMBER_AT_TWO_ROUTERS);
+    if (identity != null && random.nextInt(DUPLICATE_ONE_IN) == 0) {
+      world.marks().hit(CoverageMark.NUMBER_AT_TWO_ROUTERS);
       call.send();
     }
   }
@@ -81,15 +81,15 @@ final class TxnCaller {
     private final @Nullable CallerIdentity identity;
     private final Consumer<Result> done;
     private int balancer = random.nextInt(world.balancers().size());
-    private int tries;
-    private int open;
+    private int attempts;
+    private int pendingAttempts;
     private boolean inDoubt;
 
     /**
      * The first definitive response from a group. Failures are not kept, because each applies only
      * to its own attempt.
      */
-    private @Nullable KvAnswer answer;
+    private @Nullable KvAnswer firstResponse;
 
     Call(KvRequest request, @Nullable CallerIdentity identity, Consumer<Result> done) {
       this.request = request;
@@ -98,8 +98,8 @@ final class TxnCaller {
     }
 
     void send() {
-      tries++;
-      open++;
+      attempts++;
+      pendingAttempts++;
       inFlight++;
       Balancer to = world.balancers().get(balancer++ % world.balancers().size());
       int millis = TIMEOUT_MILLIS.get(random.nextInt(TIMEOUT_MILLIS.size()));
@@ -108,48 +108,55 @@ final class TxnCaller {
       to.<KvAnswer>call(
           reply -> to.router().execute(request, options).thenAccept(reply),
           millis + GRACE_MILLIS,
-          given -> world.timeline().after(0, () -> answered(given)),
-          () -> failed(true));
+          response -> world.timeline().after(0, () -> onResponse(response)),
+          () -> onFailure(true));
     }
 
-    private void answered(KvAnswer given) {
-      world.trace().event(0, request.op().text(), given.outcome().ordinal(), given.group(), tries);
-      KvAnswer cause = given instanceof KvAnswer.OpFailed failed ? failed.cause() : given;
+    private void onResponse(KvAnswer response) {
+      world
+          .trace()
+          .event(0, request.op().text(), response.outcome().ordinal(), response.group(), attempts);
+      KvAnswer cause = response instanceof KvAnswer.OpFailed failed ? failed.cause() : response;
       if (cause instanceof KvAnswer.Failed failed) {
         if (!failed.code().retryable() && failed.code() != FailureCode.SESSION_EXPIRED) {
-          throw new Violation("valid requests are accepted", request + " got " + given);
+          throw new Violation("valid requests are accepted", request + " got " + response);
         }
-        world.marks().hitIf(failed.code() == FailureCode.KEY_LOCKED, Mark.LOCKED_UNTIL_DEADLINE);
-        failed(failed.outcome().isUnknown());
+        world
+            .marks()
+            .hitIf(failed.code() == FailureCode.KEY_LOCKED, CoverageMark.LOCKED_UNTIL_DEADLINE);
+        onFailure(failed.outcome().isUnknown());
         return;
       }
-      open--;
+      pendingAttempts--;
       inFlight--;
-      if (answer == null) {
-        answer = given;
-        repeatSometimes();
-        boolean applied = given.outcome() == KvAnswer.OutcomeCode.APPLIED;
+      if (firstResponse == null) {
+        firstResponse = response;
+        maybeResendLater();
+        boolean applied = response.outcome() == KvAnswer.OutcomeCode.APPLIED;
         done.accept(
-            applied ? new Result(Ending.COMMITTED, given) : new Result(Ending.REFUSED, null));
-      } else if (!content(answer).equals(content(given))) {
-        throw new Violation("all tries of a number get one answer", answer + " and " + given);
+            applied
+                ? new Result(TxnOutcome.COMMITTED, response)
+                : new Result(TxnOutcome.REFUSED, null));
+      } else if (!comparableContent(firstResponse).equals(comparableContent(response))) {
+        throw new Violation(
+            "all tries of a number get one answer", firstResponse + " and " + response);
       }
     }
 
-    private Object content(KvAnswer given) {
-      return switch (given) {
+    private Object comparableContent(KvAnswer response) {
+      return switch (response) {
         case KvAnswer.Committed _ when request instanceof KvRequest.Txn txn && txn.outcomeOnly() ->
-            given.outcome();
+            response.outcome();
         case KvAnswer.Committed committed -> committed.results();
         case KvAnswer.OpFailed failed -> failed.op();
-        default -> given.outcome();
+        default -> response.outcome();
       };
     }
 
-    private void repeatSometimes() {
-      if (identity != null && random.nextInt(REPEAT_EVERY) == 0) {
+    private void maybeResendLater() {
+      if (identity != null && random.nextInt(RESEND_ONE_IN) == 0) {
         world.afterMillis(
-            random.nextInt(MAX_REPEAT_MILLIS),
+            random.nextInt(MAX_RESEND_DELAY_MILLIS),
             () -> {
               if (!stopped) {
                 send();
@@ -158,18 +165,18 @@ final class TxnCaller {
       }
     }
 
-    private void failed(boolean unknown) {
-      open--;
+    private void onFailure(boolean unknown) {
+      pendingAttempts--;
       inFlight--;
       inDoubt |= unknown;
-      if (answer != null || open > 0) {
+      if (firstResponse != null || pendingAttempts > 0) {
         return;
       }
-      if (inDoubt && identity != null && tries < MAX_TRIES) {
+      if (inDoubt && identity != null && attempts < MAX_ATTEMPTS) {
         send();
       } else {
-        world.marks().hitIf(inDoubt && request.command(), Mark.TXN_OUTCOME_UNKNOWN);
-        done.accept(new Result(inDoubt ? Ending.UNKNOWN : Ending.REFUSED, null));
+        world.marks().hitIf(inDoubt && request.command(), CoverageMark.TXN_OUTCOME_UNKNOWN);
+        done.accept(new Result(inDoubt ? TxnOutcome.UNKNOWN : TxnOutcome.REFUSED, null));
       }
     }
   }

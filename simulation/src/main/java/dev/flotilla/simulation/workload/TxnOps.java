@@ -27,31 +27,31 @@ final class TxnOps {
    * round-robin over the initial groups, except that every fourth shares the slot of the previous
    * key.
    */
-  static List<String> keys(Topology topology, String family, int count) {
+  static List<String> keys(Topology topology, String name, int count) {
     List<String> keys = new ArrayList<>();
     String tag = "";
     for (int i = 0; i < count; i++) {
       if (i % SHARES_SLOT_EVERY != SHARES_SLOT_EVERY - 1) {
         int group = topology.ring().get(i % topology.ring().size()).id();
-        String stem = family + i + ".";
+        String tagPrefix = name + i + ".";
         tag =
             IntStream.iterate(0, n -> n + 1)
-                .mapToObj(n -> "{" + stem + n + "}")
+                .mapToObj(n -> "{" + tagPrefix + n + "}")
                 .filter(text -> topology.slots().groupOf(Slots.of(Operations.bytes(text))) == group)
                 .findFirst()
                 .orElseThrow();
       }
-      keys.add(KeyHistory.CHECKED.toStringUtf8() + tag + i);
+      keys.add(KeyHistory.CHECKED_PREFIX.toStringUtf8() + tag + i);
     }
     return keys;
   }
 
   /** Returns up to {@code count} distinct items in random order. */
-  static <T> List<T> some(List<T> items, int count, SplittableRandom random) {
-    List<T> left = new ArrayList<>(items);
+  static <T> List<T> sample(List<T> items, int count, SplittableRandom random) {
+    List<T> remaining = new ArrayList<>(items);
     List<T> chosen = new ArrayList<>();
-    while (chosen.size() < count && !left.isEmpty()) {
-      chosen.add(left.remove(random.nextInt(left.size())));
+    while (chosen.size() < count && !remaining.isEmpty()) {
+      chosen.add(remaining.remove(random.nextInt(remaining.size())));
     }
     return chosen;
   }

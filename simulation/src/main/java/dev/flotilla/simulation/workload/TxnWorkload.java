@@ -19,14 +19,14 @@ import java.util.stream.Stream;
  * appends, bank transfers, token moves and random operations.
  */
 public final class TxnWorkload {
-  private static final int MORE_CLIENTS = 3;
-  private static final long READ_AGAIN_MILLIS = 100;
+  private static final int EXTRA_CLIENTS = 3;
+  private static final long READ_RETRY_MILLIS = 100;
 
   /**
    * How long a client waits for a response before moving on to its next request. Without this
    * limit, a few faults would stall the whole workload.
    */
-  private static final long PATIENCE_MILLIS = 80;
+  private static final long MAX_WAIT_MILLIS = 80;
 
   private final World world;
   private final TxnChecker checker;
@@ -34,9 +34,9 @@ public final class TxnWorkload {
   private final ListAppends lists;
   private final BankTransfers bank;
   private final TokenMoves token;
-  private final List<BiConsumer<TxnCaller, Runnable>> kinds = new ArrayList<>();
+  private final List<BiConsumer<TxnCaller, Runnable>> weightedKinds = new ArrayList<>();
   private final List<Client> clients = new ArrayList<>();
-  private final List<SequentialClient> bystanders = new ArrayList<>();
+  private final List<SequentialClient> auxiliaryClients = new ArrayList<>();
   private int finalReadsLeft;
 
   TxnWorkload(World world, WorkloadPlan plan, TxnChecker checker, KeyHistory history) {
@@ -51,19 +51,19 @@ public final class TxnWorkload {
         List.<BiConsumer<TxnCaller, Runnable>>of(
             lists::begin, bank::begin, token::begin, new MixedTransactions(plan)::begin)) {
       for (int weight = 1 << (2 * random.nextInt(3)); weight > 0; weight--) {
-        kinds.add(kind);
+        weightedKinds.add(kind);
       }
     }
-    for (int i = 0; i < plan.clients() + MORE_CLIENTS; i++) {
+    for (int i = 0; i < plan.clients() + EXTRA_CLIENTS; i++) {
       clients.add(new Client(world, plan, random.split()));
     }
-    List<String> anchors =
-        Stream.of(lists.keys(), bank.accounts(), token.places(), MixedTransactions.KEYS)
+    List<String> allKeys =
+        Stream.of(lists.keys(), bank.accounts(), token.keys(), MixedTransactions.KEYS)
             .flatMap(List::stream)
             .toList();
-    bystanders.add(new Stragglers(world, plan, checker, anchors, random.split()));
-    for (List<String> keys : List.of(bank.accounts(), token.places(), MixedTransactions.KEYS)) {
-      bystanders.add(new PlainReader(world, plan, history, keys, random.split()));
+    auxiliaryClients.add(new LateStepClient(world, plan, checker, allKeys, random.split()));
+    for (List<String> keys : List.of(bank.accounts(), token.keys(), MixedTransactions.KEYS)) {
+      auxiliaryClients.add(new PlainReader(world, plan, history, keys, random.split()));
     }
   }
 
@@ -77,15 +77,15 @@ public final class TxnWorkload {
 
     @Override
     void begin() {
-      AtomicBoolean wentOn = new AtomicBoolean();
-      Runnable goOn =
+      AtomicBoolean continued = new AtomicBoolean();
+      Runnable continueOnce =
           () -> {
-            if (!wentOn.getAndSet(true)) {
-              think();
+            if (!continued.getAndSet(true)) {
+              scheduleNext();
             }
           };
-      kinds.get(random.nextInt(kinds.size())).accept(caller, goOn);
-      world.afterMillis(PATIENCE_MILLIS, goOn);
+      weightedKinds.get(random.nextInt(weightedKinds.size())).accept(caller, continueOnce);
+      world.afterMillis(MAX_WAIT_MILLIS, continueOnce);
     }
 
     @Override
@@ -97,7 +97,7 @@ public final class TxnWorkload {
 
   List<SequentialClient> clients() {
     List<SequentialClient> all = new ArrayList<>(clients);
-    all.addAll(bystanders);
+    all.addAll(auxiliaryClients);
     return all;
   }
 
@@ -117,25 +117,26 @@ public final class TxnWorkload {
 
   void beginFinalRead() {
     for (int group : world.groups()) {
-      Host leader = world.isKeyspace(group) ? null : world.leader(group);
+      Host leader = world.isMvccGroup(group) ? null : world.leader(group);
       StateMachine machine = leader == null ? null : leader.stateMachine(group);
       if (machine != null) {
-        StateAudits.requireNothingLeft(machine, "no lock or decision is left after the faults");
+        StateAudits.requireNoTransactionState(
+            machine, "no lock or decision is left after the faults");
       }
     }
     finalReadsLeft = 2;
-    readUntilAnswered(lists::readAll);
-    readUntilAnswered(bank::readAtEnd);
+    readUntilSuccessful(lists::readAll);
+    readUntilSuccessful(bank::readAtEnd);
   }
 
-  private void readUntilAnswered(BiConsumer<TxnCaller, Consumer<Boolean>> read) {
+  private void readUntilSuccessful(BiConsumer<TxnCaller, Consumer<Boolean>> read) {
     read.accept(
         clients.getFirst().caller,
-        answered -> {
-          if (answered) {
+        succeeded -> {
+          if (succeeded) {
             finalReadsLeft--;
           } else {
-            world.afterMillis(READ_AGAIN_MILLIS, () -> readUntilAnswered(read));
+            world.afterMillis(READ_RETRY_MILLIS, () -> readUntilSuccessful(read));
           }
         });
   }

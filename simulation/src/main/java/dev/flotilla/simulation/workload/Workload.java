@@ -30,7 +30,7 @@ public abstract sealed class Workload permits ElasticWorkload, KvWorkload, MvccW
   }
 
   public void start() {
-    clients().forEach(SequentialClient::think);
+    clients().forEach(SequentialClient::scheduleNext);
     watchers.forEach(GroupWatcher::read);
   }
 

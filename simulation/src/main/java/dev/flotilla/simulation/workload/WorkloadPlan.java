@@ -29,10 +29,10 @@ public record WorkloadPlan(
     int expiringPercent,
     int sessionWindow) {
 
-  public WorkloadPlan resized(int otherClients, int otherOperations) {
+  public WorkloadPlan resized(int newClients, int newOperations) {
     return new WorkloadPlan(
-        otherClients,
-        otherOperations,
+        newClients,
+        newOperations,
         keys,
         thinkMillis,
         readPercent,

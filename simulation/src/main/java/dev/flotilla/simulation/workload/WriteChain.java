@@ -26,7 +26,7 @@ public final class WriteChain {
   private static final int MAX_WRITES = 2_000;
   private static final int TIMEOUT_MILLIS = 700;
   private static final int MEAN_PAUSE_MILLIS = 50;
-  private static final int LEASE_EVERY = 30;
+  private static final int WRITES_PER_LEASE_GRANT = 30;
 
   /**
    * A write of the chain.
@@ -56,7 +56,7 @@ public final class WriteChain {
   private final GroupRequests keyspace;
   private final List<Write> writes = new ArrayList<>();
   private BiConsumer<Write, Integer> onAcked = (_, _) -> {};
-  private long hurryUntilNanos;
+  private long fullSpeedUntilNanos;
   private boolean busy;
   private boolean stopped = true;
 
@@ -92,8 +92,8 @@ public final class WriteChain {
    * Writes without pauses for the given time. Simulating a whole run at that rate would be too
    * slow.
    */
-  public void hurry(long nanos) {
-    hurryUntilNanos = world.timeline().nowNanos() + nanos;
+  public void speedUp(long nanos) {
+    fullSpeedUntilNanos = world.timeline().nowNanos() + nanos;
     next();
   }
 
@@ -108,14 +108,14 @@ public final class WriteChain {
   /** Sends or retries a write. Retries are idempotent, so they need no deduplication. */
   private void send(Write write) {
     if (write.isInKeyspace()) {
-      if (write.number % LEASE_EVERY == 0) {
+      if (write.number % WRITES_PER_LEASE_GRANT == 0) {
         keyspace.send(request(MvccRequests.grant(0, 100_000)), 2, _ -> {});
       }
       PutRequest.Builder put = PutRequest.newBuilder().setKey(write.key()).setValue(write.value());
       keyspace.send(
           request(MvccRequests.txn(MvccRequests.put(put))),
           10,
-          reply -> answered(write, reply == null ? 0 : Topology.KEYSPACE));
+          reply -> onResult(write, reply == null ? 0 : Topology.KEYSPACE));
       return;
     }
     KvRequest put =
@@ -126,7 +126,7 @@ public final class WriteChain {
           var _ = balancer.router().execute(put, CallOptions.DEFAULT).thenAccept(reply);
         },
         2 * TIMEOUT_MILLIS,
-        answer -> answered(write, answer instanceof KvAnswer.Written ? answer.group() : 0),
+        response -> onResult(write, response instanceof KvAnswer.Written ? response.group() : 0),
         () -> send(write));
   }
 
@@ -142,7 +142,7 @@ public final class WriteChain {
    *
    * @param group the group that applied the write, or 0 if the attempt failed
    */
-  private void answered(Write write, int group) {
+  private void onResult(Write write, int group) {
     if (group == 0) {
       world.afterMillis(MEAN_PAUSE_MILLIS, () -> send(write));
       return;
@@ -154,7 +154,7 @@ public final class WriteChain {
     // Notify in a separate event, because a process must not be killed inside its own callback.
     world.timeline().after(0, () -> onAcked.accept(acked, group));
     world.afterMillis(
-        nowNanos < hurryUntilNanos ? 0 : random.nextInt(2 * MEAN_PAUSE_MILLIS),
+        nowNanos < fullSpeedUntilNanos ? 0 : random.nextInt(2 * MEAN_PAUSE_MILLIS),
         () -> {
           if (writes.size() == write.number) {
             next();

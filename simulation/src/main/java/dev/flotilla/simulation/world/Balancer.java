@@ -13,12 +13,12 @@ import java.util.function.Consumer;
  * process can be killed and restarted.
  */
 public final class Balancer {
-  private static final long MEMBERS_EVERY_NANOS = 500_000_000L;
+  private static final long MEMBER_POLL_NANOS = 500_000_000L;
 
   private final World world;
   private final int id;
   private RouterProcess process;
-  private boolean rightRing = true;
+  private boolean correctRing = true;
   private int startCount = 1;
   private Consumer<RouterProcess> onStart = _ -> {};
 
@@ -60,12 +60,12 @@ public final class Balancer {
    * @param onTimeout runs if no response arrives in time, including when the process has ended
    */
   public <T> void call(
-      Consumer<Consumer<T>> send, long timeoutMillis, Consumer<T> onAnswer, Runnable onTimeout) {
-    int generation = startCount;
+      Consumer<Consumer<T>> send, long timeoutMillis, Consumer<T> onResponse, Runnable onTimeout) {
+    int expectedStartCount = startCount;
     AtomicBoolean ended = new AtomicBoolean();
-    send.accept(answer -> {
-      if (generation == startCount && !ended.getAndSet(true)) {
-        onAnswer.accept(answer);
+    send.accept(response -> {
+      if (expectedStartCount == startCount && !ended.getAndSet(true)) {
+        onResponse.accept(response);
       }
     });
     world.afterMillis(
@@ -83,8 +83,8 @@ public final class Balancer {
   }
 
   /** Returns whether the balancer was started with the same hash ring as the nodes. */
-  public boolean hasRightRing() {
-    return rightRing;
+  public boolean hasCorrectRing() {
+    return correctRing;
   }
 
   /**
@@ -96,19 +96,19 @@ public final class Balancer {
     restart(false);
   }
 
-  private void restart(boolean withRightRing) {
-    rightRing = withRightRing;
+  private void restart(boolean withCorrectRing) {
+    correctRing = withCorrectRing;
     Topology topology = world.topology();
-    Layout first = topology.layout();
+    Layout initialLayout = topology.layout();
     if (topology.hasMeta()) {
-      first = router().layout();
-    } else if (!rightRing) {
-      first = new Layout(World.CLUSTER, topology.wrongSlots(), first.groups());
+      initialLayout = router().layout();
+    } else if (!correctRing) {
+      initialLayout = new Layout(World.CLUSTER, topology.wrongSlots(), initialLayout.groups());
     }
     process.end();
     startCount++;
-    world.marks().hitOnce(Mark.BALANCER_RESTARTED);
-    process = start(first);
+    world.marks().hitOnce(CoverageMark.BALANCER_RESTARTED);
+    process = start(initialLayout);
     onStart.accept(process);
     world.trace().event(id, "restart", startCount, 0, 0);
   }
@@ -119,9 +119,9 @@ public final class Balancer {
 
   /** Wraps a task so that it is skipped if the balancer restarts first. */
   public Runnable unlessRestarted(Runnable task) {
-    int generation = startCount;
+    int expectedStartCount = startCount;
     return () -> {
-      if (generation == startCount) {
+      if (expectedStartCount == startCount) {
         task.run();
       }
     };
@@ -132,8 +132,8 @@ public final class Balancer {
         new RouterProcess(
             world, id, layout, world.timeline()::nowNanos, world.randomStream(id, startCount));
     if (!world.topology().hasMeta()) {
-      followMembers(started);
-    } else if (rightRing) {
+      pollMembers(started);
+    } else if (correctRing) {
       var _ = MetaLayout.follow(started.router(), started.environment());
     }
     return started;
@@ -143,8 +143,8 @@ public final class Balancer {
    * Periodically polls the leaders for their groups' members, in a cluster without a metadata
    * group.
    */
-  private void followMembers(RouterProcess current) {
+  private void pollMembers(RouterProcess current) {
     world.hosts().forEach(host -> host.reportMembers(current.router()::learn));
-    current.after(MEMBERS_EVERY_NANOS, () -> followMembers(current));
+    current.after(MEMBER_POLL_NANOS, () -> pollMembers(current));
   }
 }

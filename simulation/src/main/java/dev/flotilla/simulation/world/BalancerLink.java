@@ -35,9 +35,9 @@ final class BalancerLink implements NodeChannel {
   private final int node;
   private final TreeMap<Long, Pending> pending = new TreeMap<>();
   private long lastId;
-  private int connection;
+  private int currentConnectionId;
   private boolean closed;
-  private boolean wanted;
+  private boolean inUse;
 
   BalancerLink(World world, RouterProcess process, int node) {
     this.world = world;
@@ -48,7 +48,7 @@ final class BalancerLink implements NodeChannel {
 
   @Override
   public void command(int group, ByteString command, int timeoutMillis, Consumer<Reply> onReply) {
-    filter(
+    sendThroughFilter(
         Request.newBuilder().setGroup(group).setCommand(command).setTimeoutMillis(timeoutMillis),
         onReply);
   }
@@ -63,14 +63,14 @@ final class BalancerLink implements NodeChannel {
       Consumer<Reply> onReply) {
     boolean isLogged =
         consistency == ReadConsistency.READ_CONSISTENCY_ROLL_CALL && world.hasCaches();
-    filter(
+    sendThroughFilter(
         Request.newBuilder()
             .setGroup(group)
             .setQuery(query)
             .setConsistency(consistency)
             .setMinIndex(minIndex)
             .setTimeoutMillis(timeoutMillis),
-        isLogged ? process.rollCalls().sending(node, group, query).andThen(onReply) : onReply);
+        isLogged ? process.rollCallLog().recordSend(node, group, query).andThen(onReply) : onReply);
   }
 
   /**
@@ -82,24 +82,26 @@ final class BalancerLink implements NodeChannel {
     return Math.max(1, 2 * world.network().distances().oneWayNanos(balancer, node));
   }
 
-  private void filter(Request.Builder request, Consumer<Reply> onReply) {
-    Consumer<Reply> taker = isRollCall(request) ? onReply : process.atTimesLate(onReply);
-    world.filter().pass(process, node, request, taker, filtered -> send(request, filtered));
+  private void sendThroughFilter(Request.Builder request, Consumer<Reply> onReply) {
+    Consumer<Reply> replyHandler = isRollCall(request) ? onReply : process.maybeDelayed(onReply);
+    world
+        .filter()
+        .intercept(process, node, request, replyHandler, filtered -> send(request, filtered));
   }
 
   /** Sets whether the balancer uses the node. Requests to an unused node fail immediately. */
-  void setWanted(boolean now) {
-    wanted = now;
+  void setInUse(boolean used) {
+    inUse = used;
   }
 
   void send(Request.Builder request, Consumer<Reply> onReply) {
-    if (!wanted) {
-      onReply.accept(unanswered(ErrorCode.ERROR_CODE_UNAVAILABLE, false));
+    if (!inUse) {
+      onReply.accept(failureReply(ErrorCode.ERROR_CODE_UNAVAILABLE, false));
       return;
     }
     boolean command = request.hasCommand();
     long id = ++lastId;
-    int sentOn = connection;
+    int connectionId = currentConnectionId;
     pending.put(id, new Pending(request.getGroup(), command, onReply));
     ByteString bytes =
         RequestBatch.newBuilder()
@@ -109,19 +111,21 @@ final class BalancerLink implements NodeChannel {
             .toByteString();
     world.afterMillis(
         request.getTimeoutMillis(),
-        () -> answer(id, unanswered(ErrorCode.ERROR_CODE_TIMEOUT, command)));
-    Runnable arrival = () -> arrive(bytes, id, sentOn);
+        () -> complete(id, failureReply(ErrorCode.ERROR_CODE_TIMEOUT, command)));
+    Runnable arrival = () -> arrive(bytes, id, connectionId);
     Runnable delivery =
         isRollCall(request) ? () -> world.host(node).rollCalls.deliver(arrival) : arrival;
-    world.network().sendConnected(balancer, node, bytes.size(), delivery, () -> reset(sentOn));
+    world
+        .network()
+        .sendOverConnection(balancer, node, bytes.size(), delivery, () -> reset(connectionId));
   }
 
   private static boolean isRollCall(RequestOrBuilder request) {
     return request.getConsistency() == ReadConsistency.READ_CONSISTENCY_ROLL_CALL;
   }
 
-  private void arrive(ByteString bytes, long id, int sentOn) {
-    if (sentOn != connection || closed) {
+  private void arrive(ByteString bytes, long id, int connectionId) {
+    if (connectionId != currentConnectionId || closed) {
       return;
     }
     Host host = world.host(node);
@@ -131,12 +135,12 @@ final class BalancerLink implements NodeChannel {
           .timeline()
           .after(
               REFUSAL_NANOS + world.network().distances().oneWayNanos(node, balancer),
-              () -> answer(id, unanswered(ErrorCode.ERROR_CODE_UNAVAILABLE, false)));
+              () -> complete(id, failureReply(ErrorCode.ERROR_CODE_UNAVAILABLE, false)));
       return;
     }
     RequestBatch batch = Protobufs.parse(RequestBatch.parser(), bytes);
     Request request = batch.getRequests(0);
-    ReplyChannel channel = new ReplyChannel(host, sentOn, request);
+    ReplyChannel channel = new ReplyChannel(host, connectionId, request);
     // A node calls the metadata group as an ordinary client, and the other groups through the
     // internal Control service.
     if (Topology.isNode(balancer) && request.getGroup() != Topology.META) {
@@ -151,21 +155,21 @@ final class BalancerLink implements NodeChannel {
    * arrived.
    */
   void reset(int lostConnection) {
-    if (lostConnection != connection || closed) {
+    if (lostConnection != currentConnectionId || closed) {
       return;
     }
-    connection++;
+    currentConnectionId++;
     List<Long> ids = List.copyOf(pending.keySet());
     for (long id : ids) {
       Pending waiting = pending.get(id);
       if (waiting != null) {
-        answer(id, unanswered(ErrorCode.ERROR_CODE_UNAVAILABLE, waiting.command()));
+        complete(id, failureReply(ErrorCode.ERROR_CODE_UNAVAILABLE, waiting.command()));
       }
     }
   }
 
   void reset() {
-    reset(connection);
+    reset(currentConnectionId);
   }
 
   /** Drops the pending requests after the balancer's process has ended. */
@@ -174,7 +178,7 @@ final class BalancerLink implements NodeChannel {
     pending.clear();
   }
 
-  private static Reply unanswered(ErrorCode error, boolean mayHaveArrived) {
+  private static Reply failureReply(ErrorCode error, boolean mayHaveArrived) {
     return Reply.newBuilder()
         .setOutcome(mayHaveArrived ? Outcome.OUTCOME_UNKNOWN : Outcome.OUTCOME_NOT_APPLIED)
         .setError(error)
@@ -182,13 +186,13 @@ final class BalancerLink implements NodeChannel {
         .build();
   }
 
-  private void answer(long id, Reply reply) {
+  private void complete(long id, Reply reply) {
     Pending waiting = pending.remove(id);
     if (waiting != null && !closed) {
       if (reply.getOutcome() != Outcome.OUTCOME_APPLIED) {
-        world.observer().declined(reply.getError());
+        world.observer().onRequestFailed(reply.getError());
       } else if (waiting.command()) {
-        world.check(() -> world.observer().acknowledged(waiting.group(), reply.getIndex()));
+        world.check(() -> world.observer().onAcknowledged(waiting.group(), reply.getIndex()));
       }
       process.whenRunning(() -> waiting.onReply().accept(reply));
     }
@@ -197,8 +201,8 @@ final class BalancerLink implements NodeChannel {
   /** Carries replies from one process of the node back over one connection. */
   private final class ReplyChannel implements ClientChannel {
     private final Host host;
-    private final int generation;
-    private final int sentOn;
+    private final int startCount;
+    private final int connectionId;
     private final int group;
 
     /**
@@ -208,59 +212,58 @@ final class BalancerLink implements NodeChannel {
 
     private final Consumer<Reply> checkRollCall;
 
-    private ReplyBatch.Builder gathered = ReplyBatch.newBuilder();
+    private ReplyBatch.Builder buffered = ReplyBatch.newBuilder();
 
-    ReplyChannel(Host host, int sentOn, Request request) {
+    ReplyChannel(Host host, int connectionId, Request request) {
       this.host = host;
-      this.generation = host.startCount();
-      this.sentOn = sentOn;
+      this.startCount = host.startCount();
+      this.connectionId = connectionId;
       this.group = request.getGroup();
-      boolean fresh =
+      boolean isConsistentRead =
           request.hasQuery()
               && request.getConsistency() != ReadConsistency.READ_CONSISTENCY_STALE
               && !isRollCall(request);
-      this.arrival = fresh ? world.observer().readArrives(host, group) : null;
-      this.checkRollCall =
-          isRollCall(request) ? world.observer().rollCallArrives(host, group) : _ -> {};
+      this.arrival = isConsistentRead ? world.observer().onReadArrival(host, group) : null;
+      this.checkRollCall = isRollCall(request) ? world.observer().onRollCall(host, group) : _ -> {};
     }
 
     @Override
     public void reply(Reply reply) {
       RunObserver.ReadArrival read = arrival;
       if (reply.getOutcome() == Outcome.OUTCOME_APPLIED && read != null) {
-        world.check(() -> world.observer().answersRead(host, group, read));
+        world.check(() -> world.observer().onReadReply(host, group, read));
       }
       world.check(() -> checkRollCall.accept(reply));
-      gathered.addReplies(reply);
+      buffered.addReplies(reply);
     }
 
     @Override
     public void flush() {
-      ReplyBatch batch = gathered.build();
-      gathered = ReplyBatch.newBuilder();
-      if (batch.getRepliesCount() == 0 || !host.isRunning(generation)) {
+      ReplyBatch batch = buffered.build();
+      buffered = ReplyBatch.newBuilder();
+      if (batch.getRepliesCount() == 0 || !host.isRunning(startCount)) {
         return;
       }
       ByteString bytes = batch.toByteString();
       host.afterDiskDelay(
-          generation,
+          startCount,
           () ->
               world
                   .network()
-                  .sendConnected(
+                  .sendOverConnection(
                       node,
                       balancer,
                       bytes.size(),
                       () -> deliverReplies(bytes),
-                      () -> reset(sentOn)));
+                      () -> reset(connectionId)));
     }
 
     private void deliverReplies(ByteString bytes) {
-      if (sentOn != connection || closed) {
+      if (connectionId != currentConnectionId || closed) {
         return;
       }
       for (Reply reply : Protobufs.parse(ReplyBatch.parser(), bytes).getRepliesList()) {
-        answer(reply.getId(), reply);
+        complete(reply.getId(), reply);
       }
     }
   }

@@ -6,32 +6,32 @@ package dev.flotilla.simulation.world;
  * does not change the numbers of unrelated events.
  */
 public final class DeterministicRandom {
-  private static final long GOLDEN = 0x9e3779b97f4a7c15L;
+  private static final long GOLDEN_GAMMA = 0x9e3779b97f4a7c15L;
 
   private final long seed;
 
   public DeterministicRandom(long seed) {
-    this.seed = mix(seed + GOLDEN);
+    this.seed = mix(seed + GOLDEN_GAMMA);
   }
 
   /** Returns the n-th random number of a stream. */
-  public long roll(long purpose, long n) {
-    return mix(seed ^ mix(purpose * GOLDEN ^ mix(n + GOLDEN)));
+  public long longAt(long stream, long n) {
+    return mix(seed ^ mix(stream * GOLDEN_GAMMA ^ mix(n + GOLDEN_GAMMA)));
   }
 
   /** Maps a random number to a fraction in [0, 1). */
-  public static double share(long roll) {
-    return (roll >>> 11) * 0x1.0p-53;
+  public static double toFraction(long bits) {
+    return (bits >>> 11) * 0x1.0p-53;
   }
 
   /** Derives another random number from the given one. */
-  public static long next(long roll) {
-    return mix(roll + GOLDEN);
+  public static long next(long bits) {
+    return mix(bits + GOLDEN_GAMMA);
   }
 
   /** Maps a random number to the range [0, bound). */
-  public static long below(long roll, long bound) {
-    return bound <= 1 ? 0 : Long.remainderUnsigned(roll, bound);
+  public static long below(long bits, long bound) {
+    return bound <= 1 ? 0 : Long.remainderUnsigned(bits, bound);
   }
 
   /** The finalizer of SplitMix64. */

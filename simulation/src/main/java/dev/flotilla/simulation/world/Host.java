@@ -47,10 +47,10 @@ public final class Host {
 
   /** A running node process, identified by the host's start count when it started. */
   private record NodeProcess(
-      int generation,
+      int startNumber,
       NodeEnvironment environment,
       NodeRuntime runtime,
-      NodePort port,
+      SimulatedTransport port,
       List<SimulatedThread> threads) {}
 
   /** The exit code and reason of a process that exited without being killed. */
@@ -59,11 +59,11 @@ public final class Host {
   private final World world;
   private final int id;
   private final SimulatedDisk disk = new SimulatedDisk();
-  private final HostDisk diskFaults = new HostDisk(this);
-  private final HostTroubles troubles = new HostTroubles();
+  private final HostDiskFaults diskFaults = new HostDiskFaults(this);
+  private final HostHealthFaults healthFaults = new HostHealthFaults();
 
   /** The balancers' quorum checks for cached reads that wait to be delivered during a pass. */
-  final HeldRollCalls rollCalls;
+  final DelayedRollCalls rollCalls;
 
   private final HostClock clock;
   private final HostReplicas replicas;
@@ -77,14 +77,14 @@ public final class Host {
   private boolean powerCut;
   private boolean storageFailed;
   private boolean spaceLimited;
-  private long leastFreeBytes = Long.MAX_VALUE;
+  private long minFreeBytes = Long.MAX_VALUE;
   private boolean damaged;
 
-  Host(World world, int id, HostClock clock, World.MachineFactory machines) {
+  Host(World world, int id, HostClock clock, World.StateMachineFactory machines) {
     this.world = world;
     this.id = id;
     this.clock = clock;
-    this.rollCalls = new HeldRollCalls(world, id);
+    this.rollCalls = new DelayedRollCalls(world, id);
     this.replicas = new HostReplicas(world, this, machines);
     this.off = id > world.topology().firstNodes();
     disk.setFaults(diskFaults);
@@ -107,12 +107,12 @@ public final class Host {
     return clock;
   }
 
-  public HostDisk diskFaults() {
+  public HostDiskFaults diskFaults() {
     return diskFaults;
   }
 
-  public HostTroubles troubles() {
-    return troubles;
+  public HostHealthFaults healthFaults() {
+    return healthFaults;
   }
 
   /** Returns whether the machine has not joined the cluster yet or has been destroyed. */
@@ -120,18 +120,18 @@ public final class Host {
     return off;
   }
 
-  public boolean isGone() {
+  public boolean isDestroyed() {
     return off && startCount > 0;
   }
 
   /** Starts a machine that has never run. */
   public void join() {
-    off = isGone();
+    off = isDestroyed();
     start();
   }
 
   /** Destroys the machine permanently, without notifying its peers. */
-  public void die() {
+  public void destroy() {
     off = true;
     losePower(true);
   }
@@ -218,7 +218,7 @@ public final class Host {
     this.damaged = damaged;
   }
 
-  void storageFailed() {
+  void recordStorageFailure() {
     storageFailed = true;
   }
 
@@ -231,7 +231,7 @@ public final class Host {
   }
 
   /** Runs the action after the current pass's disk delay, unless the process has died by then. */
-  void afterDiskDelay(int generation, Runnable action) {
+  void afterDiskDelay(int startNumber, Runnable action) {
     long waited = clock.diskDelayNanos();
     if (waited == 0) {
       action.run();
@@ -242,14 +242,14 @@ public final class Host {
         .after(
             waited,
             () -> {
-              if (isRunning(generation)) {
+              if (isRunning(startNumber)) {
                 action.run();
               }
             });
   }
 
-  boolean isRunning(int generation) {
-    return process != null && process.generation() == generation && !powerCut;
+  boolean isRunning(int startNumber) {
+    return process != null && process.startNumber() == startNumber && !powerCut;
   }
 
   Transport.@Nullable Receiver receiver() {
@@ -286,31 +286,31 @@ public final class Host {
     disk.setQuotaBytes(Long.MAX_VALUE);
     spaceLimited = bytes >= 0;
     if (spaceLimited) {
-      leastFreeBytes = Math.min(leastFreeBytes, bytes);
+      minFreeBytes = Math.min(minFreeBytes, bytes);
       long used = Long.MAX_VALUE - disk.usableBytes();
       disk.setQuotaBytes(used + bytes);
-    } else if (troubles.usedDiskPercent() > 0) {
-      disk.setQuotaBytes((100 - troubles.usedDiskPercent()) * DISK_PERCENT_BYTES);
+    } else if (healthFaults.usedDiskPercent() > 0) {
+      disk.setQuotaBytes((100 - healthFaults.usedDiskPercent()) * DISK_PERCENT_BYTES);
     }
-    boolean shared = !spaceLimited && troubles.usedDiskPercent() > 0;
+    boolean shared = !spaceLimited && healthFaults.usedDiskPercent() > 0;
     disk.setTotalBytes(shared ? 100 * DISK_PERCENT_BYTES : 0);
   }
 
   /** Returns the lowest limit that {@link #setFreeBytes} has set in this run. */
-  public long leastFreeBytes() {
-    return leastFreeBytes;
+  public long minFreeBytes() {
+    return minFreeBytes;
   }
 
   /** Simulates other programs using part of a large disk. The node still has space to write. */
   public void setUsedDiskPercent(int percent) {
-    troubles.setUsedDiskPercent(percent);
+    healthFaults.setUsedDiskPercent(percent);
     setFreeBytes(-1);
   }
 
   /** Ends all faults, and starts the node if it is down. */
   public void heal() {
     diskFaults.heal();
-    troubles.heal();
+    healthFaults.heal();
     setFreeBytes(-1);
     pausedUntilNanos = Math.min(pausedUntilNanos, world.timeline().nowNanos());
     if (process == null) {
@@ -325,33 +325,36 @@ public final class Host {
     if (process != null || off) {
       return;
     }
-    int generation = ++startCount;
+    int startNumber = ++startCount;
     startedNanos = world.timeline().nowNanos();
     powerCut = false;
     storageFailed = false;
     exit = null;
-    NodePort port = new NodePort(world, this, generation);
+    SimulatedTransport port = new SimulatedTransport(world, this, startNumber);
 
     NodeEnvironment environment =
         new NodeEnvironment(
-            clock, disk, port, new SeededStreams(world.random().roll(id, generation) ^ startCount));
+            clock,
+            disk,
+            port,
+            new SeededStreams(world.random().longAt(id, startNumber) ^ startCount));
     NodeRuntime runtime;
     try {
       runtime =
           NodeRecovery.recover(
               world.plan().nodeOptions(id),
               environment,
-              replicas.atStart(),
+              replicas.specsForStart(),
               (code, reason, cause) -> exit = new Exit(code, reason + ": " + cause),
               BackgroundWork.INLINE);
-    } catch (HostDisk.PowerCut e) {
+    } catch (HostDiskFaults.PowerCut e) {
       clock.takeDiskDelayNanos();
       world.trace().note(id, "power cut while starting");
       startLater();
       return;
     } catch (IOException | RuntimeException e) {
       clock.takeDiskDelayNanos();
-      world.observer().ended(this, "could not start: " + e);
+      world.observer().onEnded(this, "could not start: " + e);
       disk.kill();
       if (damaged && !hasStorageFault()) {
         wipe(); // as the manual advises operators to do
@@ -373,12 +376,12 @@ public final class Host {
       worker.onWork(threads.getLast()::wake);
     }
     threads.add(snapshots);
-    process = new NodeProcess(generation, environment, runtime, port, threads);
-    replicas.recovered(runtime);
-    world.trace().event(id, "start", generation, 0, 0);
-    withoutDiskFaults(() -> world.observer().started(this));
+    process = new NodeProcess(startNumber, environment, runtime, port, threads);
+    replicas.onRecovered(runtime);
+    world.trace().event(id, "start", startNumber, 0, 0);
+    withoutDiskFaults(() -> world.observer().onStarted(this));
     port.start(runtime.receiver());
-    world.connected(this);
+    world.notifyConnected(this);
     threads.forEach(SimulatedThread::wake);
   }
 
@@ -407,7 +410,7 @@ public final class Host {
     kill();
     setFreeBytes(-1);
     damaged = true;
-    replicas.diskLost();
+    replicas.onDiskLost();
     changeDisk(() -> {
       for (String name : disk.list("")) {
         disk.deleteRecursively(name);
@@ -420,9 +423,9 @@ public final class Host {
   /**
    * Kills the process and flips a bit of a file.
    *
-   * @param roll a random number that selects the file, the byte and the bit
+   * @param randomBits a random number that selects the file, the byte and the bit
    */
-  public void flipBit(long roll) {
+  public void flipBit(long randomBits) {
     // Skip the WAL unless it is sealed (a later record proves each record durable), because damage
     // in its tail would otherwise look like a torn write.
     boolean sealed = process != null && process.runtime().loop().isLogSealed();
@@ -436,11 +439,12 @@ public final class Host {
     if (files.isEmpty()) {
       return;
     }
-    Map.Entry<String, Long> file = files.get((int) DeterministicRandom.below(roll, files.size()));
-    long at = DeterministicRandom.below(DeterministicRandom.next(roll), file.getValue());
+    Map.Entry<String, Long> file =
+        files.get((int) DeterministicRandom.below(randomBits, files.size()));
+    long at = DeterministicRandom.below(DeterministicRandom.next(randomBits), file.getValue());
     damaged = true;
-    changeDisk(
-        () -> disk.flipBit(file.getKey(), at, (int) DeterministicRandom.below(roll >>> 7, 8)));
+    changeDisk(() ->
+        disk.flipBit(file.getKey(), at, (int) DeterministicRandom.below(randomBits >>> 7, 8)));
     world.trace().event(id, "bit flipped in " + file.getKey(), at, file.getValue(), 0);
   }
 
@@ -479,8 +483,8 @@ public final class Host {
   }
 
   private void end(String reason, boolean notifyPeers) {
-    NodeProcess ending = process;
-    if (ending == null) {
+    NodeProcess stopped = process;
+    if (stopped == null) {
       return;
     }
     process = null;
@@ -489,20 +493,20 @@ public final class Host {
       router.end();
       router = null;
     }
-    ending.threads().forEach(SimulatedThread::end);
-    world.trace().event(id, reason, ending.generation(), 0, 0);
-    world.observer().ended(this, reason);
+    stopped.threads().forEach(SimulatedThread::end);
+    world.trace().event(id, reason, stopped.startNumber(), 0, 0);
+    world.observer().onEnded(this, reason);
     if (notifyPeers) {
-      world.disconnected(this);
+      world.notifyDisconnected(this);
     }
   }
 
   /** Runs a pass of a thread and checks the result. */
-  long pass(String thread, LongSupplier pass) {
+  long runPass(String thread, LongSupplier pass) {
     long delay;
     try {
       delay = pass.getAsLong();
-    } catch (HostDisk.PowerCut e) {
+    } catch (HostDiskFaults.PowerCut e) {
       delay = Long.MAX_VALUE;
     }
     if (powerCut) {
@@ -518,7 +522,7 @@ public final class Host {
       startLater();
       return Long.MAX_VALUE;
     }
-    withoutDiskFaults(() -> world.observer().passed(this, thread));
+    withoutDiskFaults(() -> world.observer().afterPass(this, thread));
     return delay;
   }
 

@@ -59,7 +59,7 @@ public final class HostClock implements Clock {
     return jumped;
   }
 
-  public void jumpWall(long millis) {
+  public void shiftWallClock(long millis) {
     jumped |= millis != 0;
     wallOffsetMillis += millis;
     maxWallOffsetMillis = Math.max(maxWallOffsetMillis, wallOffsetMillis);
@@ -69,12 +69,12 @@ public final class HostClock implements Clock {
    * Returns an upper bound for all times that this wall clock has shown: the current time with the
    * largest offset so far.
    */
-  public long latestWallMillis() {
+  public long maxWallMillis() {
     return WALL_ORIGIN_MILLIS + maxWallOffsetMillis + timeline.nowNanos() / PER_MILLION;
   }
 
   /** Adds a simulated disk delay to the current event. */
-  void waitInside(long nanos) {
+  void addDiskDelay(long nanos) {
     diskDelayNanos += nanos;
   }
 

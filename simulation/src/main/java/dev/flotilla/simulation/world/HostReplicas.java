@@ -31,23 +31,24 @@ public final class HostReplicas {
   public static final int MAX_META_COMMAND_BYTES = 64 << 10;
 
   /** The bootstrap parameters of a replica that has no data yet; see {@link ReplicaSpec}. */
-  private record Origin(Membership founders, boolean isNew) {}
+  private record Bootstrap(Membership initialMembers, boolean isNew) {}
 
   private final World world;
   private final Host host;
-  private final World.MachineFactory machines;
+  private final World.StateMachineFactory machines;
   private final Map<Integer, StateMachine> stateMachines = new TreeMap<>();
-  private final Map<Integer, Origin> origins = new TreeMap<>();
+  private final Map<Integer, Bootstrap> bootstraps = new TreeMap<>();
 
   /** The groups whose replicas are being deleted, and must not be reopened at a restart. */
-  private final Set<Integer> leaving = new TreeSet<>();
+  private final Set<Integer> deleting = new TreeSet<>();
 
-  HostReplicas(World world, Host host, World.MachineFactory machines) {
+  HostReplicas(World world, Host host, World.StateMachineFactory machines) {
     this.world = world;
     this.host = host;
     this.machines = machines;
     for (int group : host.groups()) {
-      origins.put(group, new Origin(Membership.ofVoters(world.topology().members(group)), true));
+      bootstraps.put(
+          group, new Bootstrap(Membership.ofVoters(world.topology().members(group)), true));
     }
   }
 
@@ -59,7 +60,7 @@ public final class HostReplicas {
   public Set<Integer> unfinishedGroups() {
     Set<Integer> groups = new TreeSet<>();
     stateMachines.forEach((group, machine) -> {
-      if (!leaving.contains(group) && !machine.unfinished().isEmpty()) {
+      if (!deleting.contains(group) && !machine.unfinished().isEmpty()) {
         groups.add(group);
       }
     });
@@ -70,69 +71,69 @@ public final class HostReplicas {
    * Prevents a node that has lost its disk from bootstrapping its groups again (H50 in
    * docs/internals/hazards.md).
    */
-  void diskLost() {
-    origins.replaceAll((_, origin) -> new Origin(origin.founders(), false));
+  void onDiskLost() {
+    bootstraps.replaceAll((_, bootstrap) -> new Bootstrap(bootstrap.initialMembers(), false));
   }
 
   /** Returns the replicas that a new process must open. */
-  List<ReplicaSpec> atStart() {
+  List<ReplicaSpec> specsForStart() {
     stateMachines.clear();
     return host.groups().stream()
-        .filter(group -> !leaving.contains(group))
+        .filter(group -> !deleting.contains(group))
         .map(this::spec)
         .toList();
   }
 
   /** Records the replica deletions that startup recovery has completed. */
-  void recovered(NodeRuntime runtime) {
-    leaving.stream()
+  void onRecovered(NodeRuntime runtime) {
+    deleting.stream()
         .filter(group -> !runtime.storedGroups().contains(group))
-        .forEach(group -> world.dismiss(host.id(), group));
+        .forEach(group -> world.removeReplica(host.id(), group));
   }
 
   public CompletableFuture<?> open(ReplicaPlan.Open replica) {
     int group = replica.group();
     if (replica.kind() == GroupKind.GROUP_KIND_MVCC) {
-      world.addKeyspace(group);
+      world.addMvccGroup(group);
     }
-    Membership founders =
+    Membership initialMembers =
         replica.founders().isEmpty()
             ? Membership.EMPTY
             : Membership.ofVoters(new TreeSet<>(replica.founders()));
-    origins.put(group, new Origin(founders, replica.isNew()));
-    leaving.remove(group);
-    world.invite(host.id(), group);
-    world.marks().hit(Mark.REPLICA_OPENED_WHILE_RUNNING);
+    bootstraps.put(group, new Bootstrap(initialMembers, replica.isNew()));
+    deleting.remove(group);
+    world.addReplica(host.id(), group);
+    world.marks().hit(CoverageMark.REPLICA_OPENED_WHILE_RUNNING);
     world.trace().event(host.id(), "open", group, 0, 0);
     return host.runtime().openReplica(spec(group));
   }
 
   public CompletableFuture<?> delete(ReplicaPlan.Delete replica) {
     int group = replica.group();
-    leaving.add(group);
+    deleting.add(group);
     world.trace().event(host.id(), "delete", group, 0, 0);
-    world.check(() -> world.observer().deleting(host, group));
+    world.check(() -> world.observer().onReplicaDelete(host, group));
     return host.runtime()
         .deleteReplica(group, replica.incarnation())
         .thenAccept(deleted -> {
           if (deleted) {
-            world.marks().hit(Mark.REPLICA_DELETED);
-            world.dismiss(host.id(), group);
+            world.marks().hit(CoverageMark.REPLICA_DELETED);
+            world.removeReplica(host.id(), group);
           }
         });
   }
 
   private ReplicaSpec spec(int group) {
-    Origin origin = origins.getOrDefault(group, new Origin(Membership.EMPTY, false));
+    Bootstrap bootstrap = bootstraps.getOrDefault(group, new Bootstrap(Membership.EMPTY, false));
     return new ReplicaSpec(
         group,
         "g" + group,
-        origin.founders(),
-        origin.isNew(),
+        bootstrap.initialMembers(),
+        bootstrap.isNew(),
         group == Topology.META ? MAX_META_COMMAND_BYTES : MAX_COMMAND_BYTES,
         directory -> {
           StateMachine machine =
-              world.observer().watched(host, group, machines.open(host, group, directory));
+              world.observer().withChecks(host, group, machines.open(host, group, directory));
           stateMachines.put(group, machine);
           return machine;
         });

@@ -4,10 +4,10 @@ package dev.flotilla.simulation.world;
  * The latency and fault rates of the simulated network's links. Rates are per million messages.
  *
  * @param delayNanos the minimum delay
- * @param spreadNanos the maximum random addition to the delay
+ * @param jitterNanos the maximum random addition to the delay
  * @param lossPerMillion the rate of messages that are lost (between nodes) or reset the connection
  *     (to clients)
- * @param repeatPerMillion the rate of messages that are delivered twice
+ * @param duplicatePerMillion the rate of messages that are delivered twice
  * @param replayPerMillion the rate of messages that are delivered again much later
  * @param slowPerMillion the rate of messages with an extra delay
  * @param slowNanos the maximum extra delay
@@ -15,15 +15,15 @@ package dev.flotilla.simulation.world;
  */
 public record LinkConditions(
     long delayNanos,
-    long spreadNanos,
+    long jitterNanos,
     int lossPerMillion,
-    int repeatPerMillion,
+    int duplicatePerMillion,
     int replayPerMillion,
     int slowPerMillion,
     long slowNanos,
     boolean ordered) {
 
   /** A fast local network without faults. */
-  public static final LinkConditions CALM =
+  public static final LinkConditions RELIABLE =
       new LinkConditions(100_000, 200_000, 0, 0, 0, 0, 0, true);
 }

@@ -15,7 +15,7 @@ public interface RequestFilter {
    * @param request the request, which must not be modified
    * @param send forwards the request to the node, and passes the reply to the given consumer
    */
-  void pass(
+  void intercept(
       RouterProcess from,
       int node,
       Request.Builder request,

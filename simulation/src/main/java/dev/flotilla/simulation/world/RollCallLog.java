@@ -26,7 +26,7 @@ public final class RollCallLog {
    * The number of replies kept per group, which is more than one group can send while a read waits
    * for another group.
    */
-  private static final int KEPT_ANSWERS = 4_000;
+  private static final int MAX_REPLIES = 4_000;
 
   /**
    * A reply to a roll call.
@@ -34,57 +34,59 @@ public final class RollCallLog {
    * @param number the sequence number of the roll call
    * @param arrivedAfter the number of roll calls that had been sent when the reply arrived
    */
-  private record Answer(long number, long arrivedAfter, int node, Reply reply) {}
+  private record ReceivedReply(long number, long arrivedAfter, int node, Reply reply) {}
 
-  private final Marks marks;
-  private final Map<Integer, Deque<Answer>> answers = new TreeMap<>();
+  private final CoverageMarks marks;
+  private final Map<Integer, Deque<ReceivedReply>> replies = new TreeMap<>();
   private final Map<Integer, Leadership> leaderships = new TreeMap<>();
-  private long sent;
+  private long sentCount;
 
-  RollCallLog(Marks marks) {
+  RollCallLog(CoverageMarks marks) {
     this.marks = marks;
   }
 
-  public long sent() {
-    return sent;
+  public long sentCount() {
+    return sentCount;
   }
 
   /** Records an outgoing roll call, and returns the callback that records its reply. */
-  Consumer<Reply> sending(int node, int group, ByteString request) {
-    long number = ++sent;
+  Consumer<Reply> recordSend(int node, int group, ByteString request) {
+    long number = ++sentCount;
     return reply -> {
       if (reply.getOutcome() == Outcome.OUTCOME_APPLIED) {
-        mark(node, group, request, reply);
-        Deque<Answer> kept = answers.computeIfAbsent(group, _ -> new ArrayDeque<>());
-        kept.addFirst(new Answer(number, sent, node, reply.toBuilder().clearResult().build()));
-        if (kept.size() > KEPT_ANSWERS) {
+        recordCoverage(node, group, request, reply);
+        Deque<ReceivedReply> kept = replies.computeIfAbsent(group, _ -> new ArrayDeque<>());
+        kept.addFirst(
+            new ReceivedReply(number, sentCount, node, reply.toBuilder().clearResult().build()));
+        if (kept.size() > MAX_REPLIES) {
           kept.removeLast();
         }
       }
     };
   }
 
-  private void mark(int node, int group, ByteString request, Reply reply) {
+  private void recordCoverage(int node, int group, ByteString request, Reply reply) {
     Leadership known = leaderships.getOrDefault(group, Leadership.getDefaultInstance());
     if (!reply.hasLeadership()) {
       marks.hitIf(
           known.getVotersList().stream()
               .anyMatch(it -> it.getNode() == node && !isReplicaOf(it, reply)),
-          Mark.ROLL_CALL_MET_ANOTHER_REPLICA);
+          CoverageMark.ROLL_CALL_MET_ANOTHER_REPLICA);
       return;
     }
     leaderships.put(group, reply.getLeadership());
-    marks.hitIf(reply.getLeadership().getOutgoingVotersCount() > 0, Mark.ROLL_CALL_OF_JOINT_VOTERS);
+    marks.hitIf(
+        reply.getLeadership().getOutgoingVotersCount() > 0, CoverageMark.ROLL_CALL_OF_JOINT_VOTERS);
     JournalPage page = Protobufs.parse(JournalPage.parser(), reply.getResult());
     if (!page.getContinues() && known.getNumber() == reply.getLeadership().getNumber()) {
-      boolean isSame =
+      boolean isSameLog =
           page.getJournal() == Protobufs.parse(ReadJournal.parser(), request).getJournal();
-      marks.hit(isSame ? Mark.CURSOR_OVERRUN : Mark.JOURNAL_BEGUN_ANEW);
+      marks.hit(isSameLog ? CoverageMark.CURSOR_OVERRUN : CoverageMark.JOURNAL_BEGUN_ANEW);
     }
     marks.hitIf(
         page.getRecordsList().stream()
             .anyMatch(it -> it.getState() == JournalRecord.State.STATE_UNAVAILABLE),
-        Mark.KEY_LEFT_OUT_OF_ROLL_CALL);
+        CoverageMark.KEY_LEFT_OUT_OF_ROLL_CALL);
   }
 
   private static boolean isReplicaOf(Voter voter, Reply reply) {
@@ -96,19 +98,19 @@ public final class RollCallLog {
    * read began. An unconfirmed read returns a wrong value only if the leader is deposed at that
    * very moment, so checking values alone would rarely find the bug.
    *
-   * @param since the value of {@link #sent} when the read began
+   * @param since the value of {@link #sentCount} when the read began
    */
   public void requireConfirmed(int group, long since) {
-    List<Answer> later =
-        answers.getOrDefault(group, new ArrayDeque<>()).stream()
-            .takeWhile(answer -> answer.arrivedAfter > since)
-            .filter(answer -> answer.number > since)
+    List<ReceivedReply> later =
+        replies.getOrDefault(group, new ArrayDeque<>()).stream()
+            .takeWhile(received -> received.arrivedAfter > since)
+            .filter(received -> received.number > since)
             .toList();
-    for (Answer leader : later) {
-      Leadership named = leader.reply.getLeadership();
-      if (agree(named.getVotersList(), leader, later)
-          && (named.getOutgoingVotersCount() == 0
-              || agree(named.getOutgoingVotersList(), leader, later))) {
+    for (ReceivedReply leader : later) {
+      Leadership leadership = leader.reply.getLeadership();
+      if (majorityConfirms(leadership.getVotersList(), leader, later)
+          && (leadership.getOutgoingVotersCount() == 0
+              || majorityConfirms(leadership.getOutgoingVotersList(), leader, later))) {
         return;
       }
     }
@@ -122,15 +124,16 @@ public final class RollCallLog {
                     .toList()));
   }
 
-  private static boolean agree(List<Voter> voters, Answer leader, List<Answer> answers) {
-    Predicate<Voter> agrees =
+  private static boolean majorityConfirms(
+      List<Voter> voters, ReceivedReply leader, List<ReceivedReply> replies) {
+    Predicate<Voter> confirms =
         voter ->
             voter.getNode() == leader.node
-                || answers.stream()
-                    .anyMatch(answer ->
-                        answer.node == voter.getNode()
-                            && isReplicaOf(voter, answer.reply)
-                            && answer.reply.getTerm() <= leader.reply.getTerm());
-    return voters.stream().filter(agrees).count() > voters.size() / 2;
+                || replies.stream()
+                    .anyMatch(received ->
+                        received.node == voter.getNode()
+                            && isReplicaOf(voter, received.reply)
+                            && received.reply.getTerm() <= leader.reply.getTerm());
+    return voters.stream().filter(confirms).count() > voters.size() / 2;
   }
 }

@@ -36,32 +36,32 @@ public final class RouterProcess implements Executor {
   private static final long SUSPENDED_POLL_NANOS = 20_000_000L;
 
   private static final long CACHE_BYTES = 1 << 20;
-  private static final long MAX_LATE_NANOS = 50_000_000;
+  private static final long MAX_REPLY_DELAY_NANOS = 50_000_000;
 
-  private final class CacheMarks implements CacheEvents {
+  private final class CacheCoverage implements CacheEvents {
     @Override
-    public void hit(int keys) {
-      world.marks().hitIf(keys > 0, Mark.CACHE_HIT);
+    public void onHit(int keys) {
+      world.marks().hitIf(keys > 0, CoverageMark.CACHE_HIT);
     }
 
     @Override
-    public void passedOn(int keys) {
-      world.marks().hit(Mark.CACHE_PASSED_READ_ON);
+    public void onFallback(int keys) {
+      world.marks().hit(CoverageMark.CACHE_PASSED_READ_ON);
     }
 
     @Override
-    public void answeredStale(int keys) {
-      world.marks().hit(Mark.STALE_READ_ANSWERED);
+    public void onStaleRead(int keys) {
+      world.marks().hit(CoverageMark.STALE_READ_ANSWERED);
     }
 
     @Override
-    public void guessed() {
-      world.marks().hit(Mark.GUESS_TAKEN);
+    public void onSpeculativeRead() {
+      world.marks().hit(CoverageMark.GUESS_TAKEN);
     }
 
     @Override
-    public void emptied() {
-      world.marks().hit(Mark.CACHE_EMPTIED);
+    public void onGroupInvalidated() {
+      world.marks().hit(CoverageMark.CACHE_EMPTIED);
     }
   }
 
@@ -69,10 +69,10 @@ public final class RouterProcess implements Executor {
    * Reports an inflated round-trip time to a cache, so that the cache overlaps its roll calls as it
    * does for distant nodes. The reported time is too short to change the staleness bound.
    */
-  private record SeemingDistance(NodeConnections real) implements NodeConnections {
+  private record InflatedLatency(NodeConnections delegate) implements NodeConnections {
     @Override
     public NodeChannel to(int node) {
-      NodeChannel channel = real.to(node);
+      NodeChannel channel = delegate.to(node);
       return new NodeChannel() {
         @Override
         public void command(int group, ByteString body, int millis, Consumer<Reply> onReply) {
@@ -92,7 +92,7 @@ public final class RouterProcess implements Executor {
 
         @Override
         public long roundTripNanos() {
-          return Math.max(channel.roundTripNanos(), RoundTrip.NEAR_NANOS);
+          return Math.max(channel.roundTripNanos(), RoundTrip.LOCAL_LIMIT_NANOS);
         }
       };
     }
@@ -119,7 +119,7 @@ public final class RouterProcess implements Executor {
         }
         to(node);
       });
-      byNode.forEach((node, link) -> link.setWanted(addresses.containsKey(node)));
+      byNode.forEach((node, link) -> link.setInUse(addresses.containsKey(node)));
     }
 
     @Override
@@ -134,7 +134,7 @@ public final class RouterProcess implements Executor {
   private final RouterEnvironment environment;
   private final Router router;
   private final SplittableRandom random;
-  private final RollCallLog rollCalls;
+  private final RollCallLog rollCallLog;
   private @Nullable RollCalls cache;
   private boolean ended;
   private long suspendedUntilNanos;
@@ -148,7 +148,7 @@ public final class RouterProcess implements Executor {
     this.world = world;
     this.endpoint = endpoint;
     this.random = random;
-    this.rollCalls = new RollCallLog(world.marks());
+    this.rollCallLog = new RollCallLog(world.marks());
     this.environment = new RouterEnvironment(ticker, this::after, random);
     this.router =
         new Router(
@@ -159,7 +159,7 @@ public final class RouterProcess implements Executor {
             new RouterEvents() {
               @Override
               public void retried(int group, RetryReason reason) {
-                world.marks().hit(Mark.RETRIED);
+                world.marks().hit(CoverageMark.RETRIED);
               }
             },
             Coordinator::new);
@@ -192,29 +192,32 @@ public final class RouterProcess implements Executor {
   /** Creates an additional cache for the event loop on which the given timer runs its tasks. */
   public RollCalls newCache(RouterEnvironment.Timer loop) {
     IntFunction<GroupView.@Nullable Leader> leaders =
-        world.hasCaches() ? new LeaderGuesses(world, router, random.split()) : router::leaderOf;
-    NodeConnections nodes = world.overlapsRollCalls() ? new SeemingDistance(links) : links;
-    return new RollCalls(router, leaders, nodes, on(loop), CACHE_BYTES, new CacheMarks());
+        world.hasCaches()
+            ? new UnreliableLeaderHints(world, router, random.split())
+            : router::leaderOf;
+    NodeConnections nodes = world.overlapsRollCalls() ? new InflatedLatency(links) : links;
+    return new RollCalls(
+        router, leaders, nodes, environmentOn(loop), CACHE_BYTES, new CacheCoverage());
   }
 
-  private RouterEnvironment on(RouterEnvironment.Timer loop) {
+  private RouterEnvironment environmentOn(RouterEnvironment.Timer loop) {
     return new RouterEnvironment(environment.ticker(), loop, random);
   }
 
   /** Creates a cache that never knows a leader, so that every read takes the uncached path. */
-  public RollCalls uselessCache(RouterEnvironment.Timer loop) {
-    return new RollCalls(router, _ -> null, links, on(loop), 0, CacheEvents.NONE);
+  public RollCalls disabledCache(RouterEnvironment.Timer loop) {
+    return new RollCalls(router, _ -> null, links, environmentOn(loop), 0, CacheEvents.NONE);
   }
 
   /**
    * Wraps a reply callback with an occasional delay. In production, other replies are handled on a
    * different thread than roll-call replies, and may be overtaken by them.
    */
-  Consumer<Reply> atTimesLate(Consumer<Reply> onReply) {
+  Consumer<Reply> maybeDelayed(Consumer<Reply> onReply) {
     if (!world.hasCaches() || cache == null || random.nextInt(5) > 0) {
       return onReply;
     }
-    long delayNanos = random.nextLong(MAX_LATE_NANOS);
+    long delayNanos = random.nextLong(MAX_REPLY_DELAY_NANOS);
     return reply -> after(delayNanos, () -> onReply.accept(reply));
   }
 
@@ -222,12 +225,12 @@ public final class RouterProcess implements Executor {
    * Returns the log of roll calls, which is filled only if the run {@linkplain World#hasCaches has
    * caches}.
    */
-  public RollCallLog rollCalls() {
-    return rollCalls;
+  public RollCallLog rollCallLog() {
+    return rollCallLog;
   }
 
   /** Returns a client of the metadata group, which the cluster must have. */
-  public MetaStore meta() {
+  public MetaStore metaStore() {
     return MetaStore.of(router.groups(), router, environment).orElseThrow();
   }
 
@@ -241,7 +244,7 @@ public final class RouterProcess implements Executor {
   }
 
   /** Returns whether tasks may still be waiting because of {@link #suspend}. */
-  public boolean isBehind() {
+  public boolean mayHaveDelayedTasks() {
     return suspendedUntilNanos > 0
         && world.timeline().nowNanos() <= suspendedUntilNanos + SUSPENDED_POLL_NANOS;
   }

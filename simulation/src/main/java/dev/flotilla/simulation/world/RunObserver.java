@@ -10,22 +10,22 @@ import java.util.function.Consumer;
 /** Observes the events of a simulation run in order to check invariants. */
 public interface RunObserver {
   /** Called when a node has recovered from its disk and is about to run. */
-  void started(Host host);
+  void onStarted(Host host);
 
-  void ended(Host host, String how);
+  void onEnded(Host host, String reason);
 
   /** Called when a node begins to delete its replica of a group. */
-  void deleting(Host host, int group);
+  void onReplicaDelete(Host host, int group);
 
   /** Called after each pass (loop iteration) of one of the node's threads. */
-  void passed(Host host, String thread);
+  void afterPass(Host host, String thread);
 
-  void sending(Host host, MessageBatch batch);
+  void onSend(Host host, MessageBatch batch);
 
-  void arriving(Host host, MessageBatch batch);
+  void onReceive(Host host, MessageBatch batch);
 
   /** Called when a node sends a message of a snapshot transfer. */
-  void sendingBulk(Host host, int toNode, BulkMessage message);
+  void onSendBulk(Host host, int toNode, BulkMessage message);
 
   /**
    * The state when a lease or linearizable read arrived at a node.
@@ -38,26 +38,26 @@ public interface RunObserver {
   record ReadArrival(long committedIndex, long term, long round, long membershipIndex) {}
 
   /** Called when a lease or linearizable read arrives at a node. */
-  ReadArrival readArrives(Host host, int group);
+  ReadArrival onReadArrival(Host host, int group);
 
   /** Called when a node replies to a lease or linearizable read. */
-  void answersRead(Host host, int group, ReadArrival arrival);
+  void onReadReply(Host host, int group, ReadArrival arrival);
 
   /**
    * Called when a roll call (a balancer's ReadIndex-style quorum check) arrives at a node. Returns
    * a callback that checks the reply.
    */
-  Consumer<Reply> rollCallArrives(Host host, int group);
+  Consumer<Reply> onRollCall(Host host, int group);
 
   /**
    * Called when a balancer receives the acknowledgement of a command that was applied at log index
    * {@code index}.
    */
-  void acknowledged(int group, long index);
+  void onAcknowledged(int group, long index);
 
   /** Called when a balancer's request is rejected or ends with an unknown outcome. */
-  void declined(ErrorCode error);
+  void onRequestFailed(ErrorCode error);
 
   /** Wraps a state machine to check its calls. */
-  StateMachine watched(Host host, int group, StateMachine machine);
+  StateMachine withChecks(Host host, int group, StateMachine machine);
 }

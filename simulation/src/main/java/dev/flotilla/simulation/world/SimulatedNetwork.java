@@ -33,20 +33,23 @@ public final class SimulatedNetwork {
   private final Timeline timeline;
   private final DeterministicRandom random;
   private final Map<Long, LinkState> links = new HashMap<>();
-  private final TreeSet<Long> cuts = new TreeSet<>();
+  private final TreeSet<Long> cutLinks = new TreeSet<>();
 
   /** The packet loss of each endpoint. */
   private final Map<Integer, Integer> packetLossPercent = new TreeMap<>();
 
-  private final Marks marks;
-  private final SiteDistances distances;
-  private LinkConditions conditions = LinkConditions.CALM;
+  private final CoverageMarks marks;
+  private final InterSiteLinks distances;
+  private LinkConditions conditions = LinkConditions.RELIABLE;
   private boolean healed;
   private long cutCount;
-  private long connectedMessages;
+  private long connectionMessageCount;
 
   SimulatedNetwork(
-      Timeline timeline, DeterministicRandom random, Marks marks, SiteDistances distances) {
+      Timeline timeline,
+      DeterministicRandom random,
+      CoverageMarks marks,
+      InterSiteLinks distances) {
     this.distances = distances;
     this.timeline = timeline;
     this.random = random;
@@ -57,9 +60,9 @@ public final class SimulatedNetwork {
     this.conditions = conditions;
   }
 
-  /** Drops all messages in one direction until {@link #join}, including those in flight. */
+  /** Drops all messages in one direction until {@link #restoreLink}, including those in flight. */
   public void cut(int from, int to) {
-    cuts.add(pair(from, to));
+    cutLinks.add(pair(from, to));
     cutCount++;
   }
 
@@ -75,7 +78,7 @@ public final class SimulatedNetwork {
     return packetLossPercent.getOrDefault(endpoint, 0) > 0;
   }
 
-  public SiteDistances distances() {
+  public InterSiteLinks distances() {
     return distances;
   }
 
@@ -83,9 +86,9 @@ public final class SimulatedNetwork {
     return conditions;
   }
 
-  /** Returns the number of messages that {@link #sendConnected} has sent. */
-  public long connectedMessages() {
-    return connectedMessages;
+  /** Returns the number of messages that {@link #sendOverConnection} has sent. */
+  public long connectionMessageCount() {
+    return connectionMessageCount;
   }
 
   /** Returns how many times any link has been cut. */
@@ -93,42 +96,42 @@ public final class SimulatedNetwork {
     return cutCount;
   }
 
-  public void join(int from, int to) {
-    cuts.remove(pair(from, to));
+  public void restoreLink(int from, int to) {
+    cutLinks.remove(pair(from, to));
   }
 
   /** Permanently heals all links and cancels pending replays. */
   public void healPermanently() {
-    cuts.clear();
+    cutLinks.clear();
     packetLossPercent.clear();
     distances.heal();
-    conditions = LinkConditions.CALM;
+    conditions = LinkConditions.RELIABLE;
     healed = true;
   }
 
   public boolean isCut(int from, int to) {
-    return cuts.contains(pair(from, to));
+    return cutLinks.contains(pair(from, to));
   }
 
   /** Sends a message that may be lost, duplicated or delayed. */
   void send(int from, int to, StreamKind kind, int bytes, Runnable delivery) {
     LinkState link = link(from, to, kind);
-    long roll = roll(from, to, kind, link);
-    if (hits(roll, conditions.lossPerMillion())) {
-      marks.hitOnce(Mark.MESSAGE_LOST);
+    long bits = nextBits(from, to, kind, link);
+    if (occurs(bits, conditions.lossPerMillion())) {
+      marks.hitOnce(CoverageMark.MESSAGE_LOST);
       return;
     }
-    deliver(from, to, link, roll, bytes, delivery);
-    roll = DeterministicRandom.next(roll);
-    if (hits(roll, conditions.repeatPerMillion())) {
-      marks.hitOnce(Mark.MESSAGE_REPEATED);
-      deliver(from, to, link, DeterministicRandom.next(roll), bytes, delivery);
+    deliver(from, to, link, bits, bytes, delivery);
+    bits = DeterministicRandom.next(bits);
+    if (occurs(bits, conditions.duplicatePerMillion())) {
+      marks.hitOnce(CoverageMark.MESSAGE_REPEATED);
+      deliver(from, to, link, DeterministicRandom.next(bits), bytes, delivery);
     }
-    roll = DeterministicRandom.next(roll);
-    if (hits(roll, conditions.replayPerMillion())) {
-      marks.hitOnce(Mark.OLD_MESSAGE_REPLAYED);
+    bits = DeterministicRandom.next(bits);
+    if (occurs(bits, conditions.replayPerMillion())) {
+      marks.hitOnce(CoverageMark.OLD_MESSAGE_REPLAYED);
       timeline.after(
-          DeterministicRandom.below(DeterministicRandom.next(roll), MAX_REPLAY_NANOS),
+          DeterministicRandom.below(DeterministicRandom.next(bits), MAX_REPLAY_NANOS),
           () -> {
             if (!healed) {
               arrive(from, to, delivery);
@@ -142,21 +145,21 @@ public final class SimulatedNetwork {
    *
    * @param onReset called after the message arrived, if the connection is reset
    */
-  public void sendConnected(int from, int to, int bytes, Runnable delivery, Runnable onReset) {
-    connectedMessages++;
+  public void sendOverConnection(int from, int to, int bytes, Runnable delivery, Runnable onReset) {
+    connectionMessageCount++;
     LinkState link = link(from, to, StreamKind.CLIENT);
-    long roll = roll(from, to, StreamKind.CLIENT, link);
+    long bits = nextBits(from, to, StreamKind.CLIENT, link);
     long at =
         Math.max(
             link.lastArrivalNanos,
             timeline.nowNanos()
-                + delay(DeterministicRandom.next(roll))
-                + retransmission(from, to, roll)
+                + delay(DeterministicRandom.next(bits))
+                + retransmissionDelay(from, to, bits)
                 + distances.transmit(from, to, bytes));
     link.lastArrivalNanos = at;
     timeline.at(at, () -> arrive(from, to, delivery));
-    if (hits(roll, conditions.lossPerMillion())) {
-      marks.hitOnce(Mark.MESSAGE_LOST);
+    if (occurs(bits, conditions.lossPerMillion())) {
+      marks.hitOnce(CoverageMark.MESSAGE_LOST);
       timeline.at(at, onReset);
     }
   }
@@ -167,30 +170,31 @@ public final class SimulatedNetwork {
    *
    * @param delivery receives whether a packet had to be retransmitted
    */
-  public void sendAlone(int from, int to, Consumer<Boolean> delivery) {
-    long purpose = ~pair(from, to);
-    long roll = random.roll(purpose, links.computeIfAbsent(purpose, _ -> new LinkState()).sent++);
-    long late = retransmission(from, to, roll);
+  public void sendHeartbeat(int from, int to, Consumer<Boolean> delivery) {
+    long streamId = ~pair(from, to);
+    long bits =
+        random.longAt(streamId, links.computeIfAbsent(streamId, _ -> new LinkState()).sent++);
+    long retransmitNanos = retransmissionDelay(from, to, bits);
     timeline.after(
-        delay(roll) + late + distances.oneWayNanos(from, to),
-        () -> arrive(from, to, () -> delivery.accept(late > 0)));
+        delay(bits) + retransmitNanos + distances.oneWayNanos(from, to),
+        () -> arrive(from, to, () -> delivery.accept(retransmitNanos > 0)));
   }
 
-  private long retransmission(int from, int to, long roll) {
+  private long retransmissionDelay(int from, int to, long bits) {
     if (packetLossPercent.isEmpty()) {
       return 0;
     }
     int percent = packetLossPercent.getOrDefault(from, 0) + packetLossPercent.getOrDefault(to, 0);
-    return hits(DeterministicRandom.next(~roll), percent * (PER_MILLION / 100))
+    return occurs(DeterministicRandom.next(~bits), percent * (PER_MILLION / 100))
         ? RETRANSMISSION_NANOS
         : 0;
   }
 
-  private void deliver(int from, int to, LinkState link, long roll, int bytes, Runnable delivery) {
+  private void deliver(int from, int to, LinkState link, long bits, int bytes, Runnable delivery) {
     long at =
         timeline.nowNanos()
-            + delay(roll)
-            + retransmission(from, to, roll)
+            + delay(bits)
+            + retransmissionDelay(from, to, bits)
             + distances.transmit(from, to, bytes);
     if (conditions.ordered()) {
       at = Math.max(at, link.lastArrivalNanos);
@@ -201,34 +205,34 @@ public final class SimulatedNetwork {
 
   private void arrive(int from, int to, Runnable delivery) {
     if (isCut(from, to)) {
-      marks.hitOnce(Mark.MESSAGE_LOST);
+      marks.hitOnce(CoverageMark.MESSAGE_LOST);
       return;
     }
     delivery.run();
   }
 
-  private long delay(long roll) {
+  private long delay(long bits) {
     long delay =
-        conditions.delayNanos() + DeterministicRandom.below(roll, conditions.spreadNanos() + 1);
-    long slow = DeterministicRandom.next(roll);
-    return hits(slow, conditions.slowPerMillion())
+        conditions.delayNanos() + DeterministicRandom.below(bits, conditions.jitterNanos() + 1);
+    long slow = DeterministicRandom.next(bits);
+    return occurs(slow, conditions.slowPerMillion())
         ? delay + DeterministicRandom.below(DeterministicRandom.next(slow), conditions.slowNanos())
         : delay;
   }
 
-  private static boolean hits(long roll, int perMillion) {
-    return perMillion > 0 && DeterministicRandom.share(roll) * PER_MILLION < perMillion;
+  private static boolean occurs(long bits, int perMillion) {
+    return perMillion > 0 && DeterministicRandom.toFraction(bits) * PER_MILLION < perMillion;
   }
 
   private LinkState link(int from, int to, StreamKind kind) {
-    return links.computeIfAbsent(purpose(from, to, kind), key -> new LinkState());
+    return links.computeIfAbsent(streamId(from, to, kind), key -> new LinkState());
   }
 
-  private long roll(int from, int to, StreamKind kind, LinkState link) {
-    return random.roll(purpose(from, to, kind), link.sent++);
+  private long nextBits(int from, int to, StreamKind kind, LinkState link) {
+    return random.longAt(streamId(from, to, kind), link.sent++);
   }
 
-  private static long purpose(int from, int to, StreamKind kind) {
+  private static long streamId(int from, int to, StreamKind kind) {
     return pair(from, to) * StreamKind.values().length + kind.ordinal();
   }
 

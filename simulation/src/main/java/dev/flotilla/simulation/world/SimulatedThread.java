@@ -17,8 +17,8 @@ final class SimulatedThread {
   private final LongSupplier pass;
   private long scheduledNanos = Long.MAX_VALUE;
   private long busyUntilNanos;
-  private long token;
-  private long wakes;
+  private long latestScheduleId;
+  private long wakeCount;
   private boolean stopped;
 
   /**
@@ -38,10 +38,10 @@ final class SimulatedThread {
 
   /** Schedules a pass after a random delay, as an operating system would. */
   void wake() {
-    long roll = host.world().random().roll(randomStream, wakes++);
+    long randomBits = host.world().random().longAt(randomStream, wakeCount++);
     schedule(
         host.world().timeline().nowNanos()
-            + DeterministicRandom.below(roll, host.world().plan().maxWakeDelayNanos()));
+            + DeterministicRandom.below(randomBits, host.world().plan().maxWakeDelayNanos()));
   }
 
   void end() {
@@ -54,12 +54,12 @@ final class SimulatedThread {
       return;
     }
     scheduledNanos = at;
-    long scheduledToken = ++token;
-    host.world().timeline().at(at, () -> run(scheduledToken));
+    long scheduleId = ++latestScheduleId;
+    host.world().timeline().at(at, () -> run(scheduleId));
   }
 
-  private void run(long scheduledToken) {
-    if (stopped || scheduledToken != token) {
+  private void run(long scheduleId) {
+    if (stopped || scheduleId != latestScheduleId) {
       return;
     }
     scheduledNanos = Long.MAX_VALUE;
@@ -68,7 +68,7 @@ final class SimulatedThread {
       schedule(now);
       return;
     }
-    long delay = host.pass(name, pass);
+    long delay = host.runPass(name, pass);
     long waited = host.clock().takeDiskDelayNanos();
     busyUntilNanos = now + waited + PASS_NANOS;
     if (delay != Long.MAX_VALUE) {

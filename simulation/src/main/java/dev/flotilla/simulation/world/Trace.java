@@ -20,13 +20,13 @@ public final class Trace {
    * An event with three numeric arguments {@code a}, {@code b} and {@code c}, whose meaning depends
    * on the event.
    *
-   * @param what the event's type or a readable description
+   * @param label the event's type or a readable description
    */
   public record Event(
-      long atNanos, long number, int endpoint, String what, long a, long b, long c) {}
+      long atNanos, long number, int endpoint, String label, long a, long b, long c) {}
 
   private final Timeline timeline;
-  private final Map<Integer, ArrayDeque<Event>> last = new TreeMap<>();
+  private final Map<Integer, ArrayDeque<Event>> recentByEndpoint = new TreeMap<>();
   private long hash = FNV_OFFSET;
   private long count;
 
@@ -44,22 +44,23 @@ public final class Trace {
   }
 
   /** Records an event of an endpoint, or a global event if the endpoint is 0. */
-  public void event(int endpoint, String what, long a, long b, long c) {
+  public void event(int endpoint, String label, long a, long b, long c) {
     hash = (hash ^ timeline.nowNanos()) * FNV_PRIME;
     hash = (hash ^ endpoint) * FNV_PRIME;
-    hash = (hash ^ what.hashCode()) * FNV_PRIME;
+    hash = (hash ^ label.hashCode()) * FNV_PRIME;
     hash = (hash ^ a) * FNV_PRIME;
     hash = (hash ^ b) * FNV_PRIME;
     hash = (hash ^ c) * FNV_PRIME;
-    ArrayDeque<Event> events = last.computeIfAbsent(endpoint, key -> new ArrayDeque<>());
+    ArrayDeque<Event> events =
+        recentByEndpoint.computeIfAbsent(endpoint, key -> new ArrayDeque<>());
     if (events.size() == KEPT_PER_ENDPOINT) {
       events.removeFirst();
     }
-    events.add(new Event(timeline.nowNanos(), count++, endpoint, what, a, b, c));
+    events.add(new Event(timeline.nowNanos(), count++, endpoint, label, a, b, c));
   }
 
-  public void note(int endpoint, String what) {
-    event(endpoint, what, 0, 0, 0);
+  public void note(int endpoint, String label) {
+    event(endpoint, label, 0, 0, 0);
   }
 
   public long hash() {
@@ -69,7 +70,7 @@ public final class Trace {
   /** The last events of all endpoints, oldest first. */
   public List<Event> lastEvents() {
     List<Event> all = new ArrayList<>();
-    last.values().forEach(all::addAll);
+    recentByEndpoint.values().forEach(all::addAll);
     all.sort(Comparator.comparingLong(Event::number));
     return all;
   }

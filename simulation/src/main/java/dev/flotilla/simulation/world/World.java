@@ -31,11 +31,11 @@ public final class World {
   public static final String CLUSTER = "simulated";
 
   /** The time until peers detect a closed connection. */
-  public static final long NOTICE_NANOS = 300_000;
+  public static final long DISCONNECT_DETECTION_NANOS = 300_000;
 
   /** Opens the state machine of a host's replica. */
   @FunctionalInterface
-  public interface MachineFactory {
+  public interface StateMachineFactory {
     StateMachine open(Host host, int group, String directory);
   }
 
@@ -45,34 +45,38 @@ public final class World {
   private final ClusterPlan plan;
   private final SimulatedNetwork network;
   private final SortedMap<Integer, Host> hosts = new TreeMap<>();
-  private final SortedMap<Integer, SortedSet<Integer>> hosting = new TreeMap<>();
+  private final SortedMap<Integer, SortedSet<Integer>> nodesByGroup = new TreeMap<>();
 
   /** The cached results of {@link #groupsOf}, which is called after every event. */
-  private final Map<Integer, List<Integer>> hosted = new TreeMap<>();
+  private final Map<Integer, List<Integer>> groupsByNode = new TreeMap<>();
 
   private final List<Balancer> balancers = new ArrayList<>();
-  private final Set<Integer> keyspaces = new TreeSet<>(List.of(Topology.KEYSPACE, Topology.META));
+  private final Set<Integer> mvccGroups = new TreeSet<>(List.of(Topology.KEYSPACE, Topology.META));
   private Consumer<Host> onStart = _ -> {};
   private RequestFilter filter = RequestFilter.NONE;
   private final RunObserver observer;
-  private final Marks marks = new Marks();
+  private final CoverageMarks marks = new CoverageMarks();
   private final boolean overlapsRollCalls;
   private boolean hasCaches;
   private @Nullable Violation violation;
 
   public World(
-      long seed, ClusterPlan plan, MachineFactory machines, Function<World, RunObserver> observer) {
+      long seed,
+      ClusterPlan plan,
+      StateMachineFactory machines,
+      Function<World, RunObserver> observer) {
     this.random = new DeterministicRandom(seed);
     this.overlapsRollCalls = seed % 3 == 0;
     this.plan = plan;
     this.network =
-        new SimulatedNetwork(timeline, random, marks, new SiteDistances(plan.topology(), timeline));
+        new SimulatedNetwork(
+            timeline, random, marks, new InterSiteLinks(plan.topology(), timeline));
     Topology topology = plan.topology();
-    topology.groups().forEach((group, nodes) -> hosting.put(group, new TreeSet<>(nodes)));
+    topology.groups().forEach((group, nodes) -> nodesByGroup.put(group, new TreeSet<>(nodes)));
     for (int id = 1; id <= topology.nodes(); id++) {
-      long origin = DeterministicRandom.below(random.roll(id, -1), 1L << 50);
+      long origin = DeterministicRandom.below(random.longAt(id, -1), 1L << 50);
       long maxDrift = plan.driftPerMillion();
-      long drift = DeterministicRandom.below(random.roll(77, id), 2 * maxDrift + 1) - maxDrift;
+      long drift = DeterministicRandom.below(random.longAt(77, id), 2 * maxDrift + 1) - maxDrift;
       hosts.put(id, new Host(this, id, new HostClock(timeline, origin, drift), machines));
     }
     this.observer = observer.apply(this);
@@ -89,7 +93,7 @@ public final class World {
     timeline.after(millis * 1_000_000, action);
   }
 
-  public Marks marks() {
+  public CoverageMarks marks() {
     return marks;
   }
 
@@ -127,7 +131,7 @@ public final class World {
    * independent.
    */
   public SplittableRandom randomStream(long purpose, long n) {
-    return new SplittableRandom(random.roll(purpose, n));
+    return new SplittableRandom(random.longAt(purpose, n));
   }
 
   public Topology topology() {
@@ -135,19 +139,19 @@ public final class World {
   }
 
   public Set<Integer> groups() {
-    return hosting.keySet();
+    return nodesByGroup.keySet();
   }
 
   /** Returns the nodes that host a replica of the group, whether or not they are members. */
   public SortedSet<Integer> hostsOf(int group) {
-    return hosting.getOrDefault(group, Collections.emptySortedSet());
+    return nodesByGroup.getOrDefault(group, Collections.emptySortedSet());
   }
 
   public List<Integer> groupsOf(int node) {
-    return hosted.computeIfAbsent(
+    return groupsByNode.computeIfAbsent(
         node,
         _ ->
-            hosting.entrySet().stream()
+            nodesByGroup.entrySet().stream()
                 .filter(group -> group.getValue().contains(node))
                 .map(Map.Entry::getKey)
                 .toList());
@@ -177,18 +181,18 @@ public final class World {
    * Registers a replica of the group on the node. The replica is opened at the node's next start,
    * and waits to be added to the group.
    */
-  public void invite(int node, int group) {
-    hosted.remove(node);
-    hosting.computeIfAbsent(group, _ -> new TreeSet<>()).add(node);
+  public void addReplica(int node, int group) {
+    groupsByNode.remove(node);
+    nodesByGroup.computeIfAbsent(group, _ -> new TreeSet<>()).add(node);
   }
 
   /**
    * Records that the node no longer has data of the group. A group is dropped with its last
    * replica.
    */
-  public void dismiss(int node, int group) {
-    hosted.remove(node);
-    hosting.computeIfPresent(
+  public void removeReplica(int node, int group) {
+    groupsByNode.remove(node);
+    nodesByGroup.computeIfPresent(
         group, (_, nodes) -> nodes.remove(node) && nodes.isEmpty() ? null : nodes);
   }
 
@@ -196,12 +200,12 @@ public final class World {
    * Returns whether a group runs the etcd-compatible MVCC store. Applies only to clusters with a
    * metadata group.
    */
-  public boolean isKeyspace(int group) {
-    return keyspaces.contains(group);
+  public boolean isMvccGroup(int group) {
+    return mvccGroups.contains(group);
   }
 
-  void addKeyspace(int group) {
-    keyspaces.add(group);
+  void addMvccGroup(int group) {
+    mvccGroups.add(group);
   }
 
   /** Registers a listener that is called whenever a node process starts. */
@@ -274,7 +278,7 @@ public final class World {
     return observer;
   }
 
-  void connected(Host started) {
+  void notifyConnected(Host started) {
     for (Host other : hosts.values()) {
       if (other != started) {
         notifyPeer(started, other, Transport.Receiver::onPeerConnected);
@@ -285,18 +289,20 @@ public final class World {
   }
 
   /** Notifies nodes and balancers of closed connections. */
-  void disconnected(Host ended) {
+  void notifyDisconnected(Host ended) {
     for (Host other : hosts.values()) {
       if (other != ended) {
         notifyPeer(ended, other, Transport.Receiver::onPeerDisconnected);
         RouterProcess router = other.router();
         if (router != null) {
-          timeline.after(noticeNanos(ended, other.id()), () -> router.connectionLost(ended.id()));
+          timeline.after(
+              detectionNanos(ended, other.id()), () -> router.connectionLost(ended.id()));
         }
       }
     }
     for (Balancer balancer : balancers) {
-      timeline.after(noticeNanos(ended, balancer.id()), () -> balancer.connectionLost(ended.id()));
+      timeline.after(
+          detectionNanos(ended, balancer.id()), () -> balancer.connectionLost(ended.id()));
     }
   }
 
@@ -306,17 +312,17 @@ public final class World {
     notifyPeer(host(other), host(one), Transport.Receiver::onPeerDisconnected);
   }
 
-  private long noticeNanos(Host about, int recipient) {
-    return NOTICE_NANOS + network.distances().oneWayNanos(about.id(), recipient);
+  private long detectionNanos(Host peer, int recipient) {
+    return DISCONNECT_DETECTION_NANOS + network.distances().oneWayNanos(peer.id(), recipient);
   }
 
-  private void notifyPeer(Host about, Host recipient, ObjIntConsumer<Transport.Receiver> notice) {
+  private void notifyPeer(Host peer, Host recipient, ObjIntConsumer<Transport.Receiver> notice) {
     timeline.after(
-        noticeNanos(about, recipient.id()),
+        detectionNanos(peer, recipient.id()),
         () -> {
           Transport.Receiver receiver = recipient.receiver();
-          if (receiver != null && !network.isCut(about.id(), recipient.id())) {
-            notice.accept(receiver, about.id());
+          if (receiver != null && !network.isCut(peer.id(), recipient.id())) {
+            notice.accept(receiver, peer.id());
           }
         });
   }

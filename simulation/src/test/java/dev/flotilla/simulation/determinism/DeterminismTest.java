@@ -67,7 +67,7 @@ final class DeterminismTest {
     OUTSIDE.put("dev/flotilla/raft/RaftNode", "gives the passes of a node threads");
     OUTSIDE.put("dev/flotilla/raft/RaftNodeBuilder", "opens a real disk and a real network");
     OUTSIDE.put("dev/flotilla/raft/assembly/NodeAssembly", "opens a real disk and a real network");
-    OUTSIDE.put("dev/flotilla/raft/node/AgentRunner", "is a thread");
+    OUTSIDE.put("dev/flotilla/raft/node/PollingThread", "is a thread");
     OUTSIDE.put("dev/flotilla/raft/env/NioDisk", "is the real disk");
     OUTSIDE.put("dev/flotilla/raft/env/NioDiskFile", "is the real disk");
     OUTSIDE.put("dev/flotilla/raft/env/FileTree", "deletes real files");
@@ -77,21 +77,21 @@ final class DeterminismTest {
     OUTSIDE.put("dev/flotilla/kv/engine/RocksDbEngine", "keeps real files");
     OUTSIDE.put("dev/flotilla/kv/engine/RocksDatabase", "keeps real files");
     OUTSIDE.put("dev/flotilla/kv/engine/RocksDbLibrary", "keeps real files");
-    OUTSIDE.put("dev/flotilla/kv/engine/EngineFolders", "keeps real files");
+    OUTSIDE.put("dev/flotilla/kv/engine/EngineDirectory", "keeps real files");
     OUTSIDE.put("dev/flotilla/kv/engine/RocksDbReclaimer", "keeps real files");
     OUTSIDE.put("dev/flotilla/kv/engine/RocksDbResources", "keeps real files");
     OUTSIDE.put("dev/flotilla/client/meta/MetaConnection", "opens real connections");
     for (String client :
         List.of(
             "SourceNodes",
-            "PiecewiseStream",
+            "ReadAheadStream",
             "SourceRetries",
             "Renewal",
             "GrpcWriterLease",
             "GrpcClusterSource")) {
       OUTSIDE.put("dev/flotilla/control/source/" + client, "waits for a real cluster");
     }
-    OUTSIDE.put("dev/flotilla/backup/storage/FolderTarget", "keeps real files");
+    OUTSIDE.put("dev/flotilla/backup/storage/DirectoryTarget", "keeps real files");
     OUTSIDE.put("dev/flotilla/backup/storage/PrivateFiles", "keeps real files");
     OUTSIDE.put("dev/flotilla/backup/restore/SnapshotSource", "reads a real file");
     OUTSIDE.put("dev/flotilla/backup/grpc/GrpcRecoveryPorts", "waits for a real cluster");
@@ -105,8 +105,8 @@ final class DeterminismTest {
   static {
     String memo = "is a memo of states that is asked, never walked";
     HARMLESS.put(
-        "dev/flotilla/history/Search may order a hash table by the hash of"
-            + " Ldev/flotilla/history/Search$Placed<TS;",
+        "dev/flotilla/history/LinearizationSearch may order a hash table by the hash of"
+            + " Ldev/flotilla/history/LinearizationSearch$Placed<TS;",
         memo);
     HARMLESS.put(
         "dev/flotilla/redis/lua/vm/LiveMemory refers to java/util/IdentityHashMap",

@@ -16,7 +16,7 @@ final class AnswerMutants {
             .in(Focus.ANSWERS)
             .edit(
                 "ClientRequests",
-                "undecided(call, ErrorCode.ERROR_CODE_LEADERSHIP_LOST, \"leadership was lost\");",
+                "replyUnknown(call, ErrorCode.ERROR_CODE_LEADERSHIP_LOST, \"leadership was lost\");",
                 "refuse(call, ErrorCode.ERROR_CODE_NOT_LEADER, \"leadership was lost\");"),
         Mutant.of(
                 "answer-for-anothers-entry",
@@ -27,7 +27,7 @@ final class AnswerMutants {
                 "PendingProposals",
                 "if (head == null || head.index() != index || head.term() != term) {",
                 "if (head == null || head.index() != index) {")
-            .edit("Replica", "requests.leadershipLost(applyQueue.target());", ""),
+            .edit("Replica", "requests.onLeadershipLost(applyQueue.targetIndex());", ""),
         Mutant.of(
                 "timeout-said-not-applied",
                 "H31",

@@ -15,7 +15,7 @@ final class BackupMutants {
   static List<Mutant> all() {
     return List.of(
         of("cut-without-the-hold", "logs grow while the leaders are asked for their ends")
-            .edit("ReplicaCuts", "requests.hold();", "")
+            .edit("ReplicaCuts", "requests.delayCommands();", "")
             .edit("ReplicaCuts", "logEnd().getIndex() != end.getIndex()", "end.getIndex() < 0"),
         of("cut-without-step-3", "a leader confirms its position without its followers")
             .in(Focus.DESERTED_LEADERS)
@@ -28,37 +28,43 @@ final class BackupMutants {
         of("manifest-first", "a backup's manifest is stored before its objects")
             .edit(
                 "ObjectUpload",
-                "sentBytes.addAndGet(session.put(folder + reference.getName(), content));",
-                "later.put(folder + reference.getName(), content);")
+                "sentBytes.addAndGet(session.put(prefix + reference.getName(), content));",
+                "later.put(prefix + reference.getName(), content);")
             .edit(
                 "ObjectUpload",
                 "long sentBytes() {",
                 "final java.util.Map<String, byte[]> later = new java.util.TreeMap<>(); long sentBytes() {")
             .edit(
                 "BackupJob",
-                "session.enterBackup(manifest);",
-                "for (var object : upload.later.entrySet()) { session.put(object.getKey(), object.getValue()); } session.enterBackup(manifest);"),
+                "session.recordBackup(manifest);",
+                "for (var object : upload.later.entrySet()) { session.put(object.getKey(), object.getValue()); } session.recordBackup(manifest);"),
         of("prune-a-shared-file", "all objects of a pruned backup go, whoever else names them")
             .edit(
                 "RetentionPlan",
                 "firstNeeded.putIfAbsent(liveChain, 1L);",
-                "firstNeeded.putIfAbsent(liveChain, 1L); found.backups().stream().filter(gone -> expired.contains(gone.getId())).forEach(gone -> ManifestObjects.objects(gone).forEach(object -> needed.remove(object.getName())));"),
+                "firstNeeded.putIfAbsent(liveChain, 1L); generation.backups().stream().filter(gone -> expired.contains(gone.getId())).forEach(gone -> ManifestObjects.objects(gone).forEach(object -> needed.remove(object.getName())));"),
         of("prune-without-reading-back", "a backup counts as whole if the listing has its objects")
             .in(Focus.DAMAGED_BACKUPS)
-            .edit("Expiry", "readBack.isWhole(backup)", "found.damageOf(backup).isEmpty()"),
+            .edit(
+                "Expiry",
+                "integrity.verifyBackup(backup)",
+                "generation.damageOf(backup).isEmpty()"),
         of("prune-by-the-groups-time", "the time of meta alone says how old a backup is")
             .in(Focus.WRONG_CLOCKS)
             .edit(
                 "RetentionClock",
-                "Math.min(groupMillis - label, clockMillis - clock)",
-                "groupMillis - label")
-            .edit("ServicePeriod", "return keepMillis + skipped;", "return keepMillis;"),
+                "Math.min(clusterNowMillis - clusterMillis, localNowMillis - localMillis)",
+                "clusterNowMillis - clusterMillis")
+            .edit(
+                "ServiceRetentionPeriod",
+                "return retentionMillis + skipped;",
+                "return retentionMillis;"),
         of("prune-by-the-commands-clock", "the command's clock alone says how old a backup is")
             .in(Focus.WRONG_CLOCKS)
             .edit(
                 "RetentionClock",
-                "Math.min(groupMillis - label, clockMillis - clock)",
-                "clockMillis - clock"),
+                "Math.min(clusterNowMillis - clusterMillis, localNowMillis - localMillis)",
+                "localNowMillis - localMillis"),
         of(
                 "recover-only-committed-entries",
                 "a recovery drops what the survivor does not know as committed")

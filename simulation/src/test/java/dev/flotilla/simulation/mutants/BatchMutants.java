@@ -11,7 +11,7 @@ final class BatchMutants {
         of("batch-without-a-session", "a repeated batch is carried out again")
             .edit(
                 "CommandExecutor",
-                "? once(command, slot, () -> applyAll(batch))",
+                "? executeOnce(command, slot, () -> applyAll(batch))",
                 "? BatchResult.toProto(applyAll(batch))"),
         of("batch-away-from-its-session", "a group carries out a batch without having its session")
             .edit(

@@ -23,33 +23,33 @@ final class CacheMutants {
     return List.of(
         of("read-joins-a-roll-call", Focus.BUSY_CACHES, "a read joins the round that is under way")
             .edit(
-                "GroupRoll",
+                "GroupRollCaller",
                 "boolean add(Lookup lookup) {",
                 """
                 boolean add(Lookup lookup) {
-                  Round round = rounds.peekLast();
-                  if (round != null && !round.silent && !round.leaderHasAnswered
+                  RollCallRound round = rounds.peekLast();
+                  if (round != null && !round.stalled && !round.leaderHasAnswered
                       && lookup.rounds == 0) {
                     return !round.lookups.contains(lookup) && round.lookups.add(lookup);
                   }
                 """),
         of("voters-asked-earlier", Focus.BUSY_CACHES, "a voter's answer counts for the next round")
             .edit(
-                "GroupRoll",
-                "rounds.add(begun);",
-                "rounds.add(begun); begun.asked.addAll(earlier);")
+                "GroupRollCaller",
+                "rounds.add(round);",
+                "rounds.add(round); round.voterQueries.addAll(earlier);")
             .edit(
-                "GroupRoll",
-                "private void confirm(Round confirmed) {",
+                "GroupRollCaller",
+                "private void confirm(RollCallRound confirmed) {",
                 """
-                private List<Round.Asked> earlier = List.of();
-                private void confirm(Round confirmed) {
-                  earlier = earlier.isEmpty() ? confirmed.asked : List.of();
+                private List<RollCallRound.VoterQuery> earlier = List.of();
+                private void confirm(RollCallRound confirmed) {
+                  earlier = earlier.isEmpty() ? confirmed.voterQueries : List.of();
                 """),
         of("roll-call-without-a-majority", Focus.DEPOSED_CACHES, "half of the voters are enough")
-            .edit("Round", "voters.size() / 2 + 1;", "voters.size() / 2;"),
+            .edit("RollCallRound", "voters.size() / 2 + 1;", "voters.size() / 2;"),
         of("later-term-confirms", Focus.DEPOSED_CACHES, "a voter of a later term counts")
-            .edit("Round", "&& term <= leaderTerm", ""),
+            .edit("RollCallRound", "&& term <= leaderTerm", ""),
         of("term-shown-after-the-vote", Focus.DEPOSED_CACHES, "a term is published after the pass")
             .edit("Replica", PUBLISH, "")
             .edit("Replica", END_OF_PASS, END_OF_PASS + PUBLISH),
@@ -60,20 +60,23 @@ final class CacheMutants {
                 "if (effect instanceof Effect.PersistHardState) { " + PUBLISH + " }")
             .edit("Replica", END_OF_PASS, END_OF_PASS + PUBLISH),
         of("any-replica-confirms", Focus.CACHED_MEMBERS, "a voter that has lost its disk counts")
-            .edit("Round", "&& incarnation == voter.getIncarnation()", ""),
+            .edit("RollCallRound", "&& incarnation == voter.getIncarnation()", ""),
         of("first-voters-confirm", Focus.CACHED_MEMBERS, "a cache ignores a change of members")
             .edit(
                 "GroupCache",
                 "leadership = reply.getLeadership();",
                 "leadership = continues ? leadership : reply.getLeadership();"),
         of("joint-roll-call-of-new-voters", Focus.CACHED_MEMBERS, "outgoing voters do not count")
-            .edit("Round", "&& lacking(leadership.getOutgoingVotersList(), term, false) <= 0", ""),
+            .edit(
+                "RollCallRound",
+                "&& missingVotes(leadership.getOutgoingVotersList(), term, false) <= 0",
+                ""),
         of("roll-call-before-commit-of-term", Focus.DEPOSED_CACHES, "a new leader answers at once")
             .edit("CoreView", "&& replica.committedInTerm()", ""),
         of("roll-call-before-apply", Focus.BUSY_CACHES, "a leader does not wait for its applier")
             .edit(
-                "Presence",
-                "answerAsLeader(call, reply, now.commitIndex);",
+                "RollCallResponder",
+                "answerAsLeader(call, reply, current.commitIndex);",
                 "answerAsLeader(call, reply, 0);"));
   }
 
@@ -82,77 +85,83 @@ final class CacheMutants {
         of("change-drops-nothing", Focus.BUSY_CACHES, "a changed record stays cached")
             .edit(
                 "GroupCache",
-                "RecordCache.Standing.GUESS || !isKnown",
-                "RecordCache.Standing.FILLED"),
+                "RecordCache.State.SPECULATIVE || !isKnown",
+                "RecordCache.State.FILLED"),
         of("touch-is-no-change", Focus.QUIET_CACHES, "the journal lacks a new deadline")
             .edit(
                 "RecordStore",
-                "kind.report(key, after, changes);",
+                "kind.reportChangedKeys(key, after, changes);",
                 """
                 if (!(before instanceof DataRecord was && after instanceof DataRecord is
                     && was.revision() == is.revision())) {
-                  kind.report(key, after, changes);
+                  kind.reportChangedKeys(key, after, changes);
                 }
                 """),
         of("lock-is-no-change", Focus.CACHED_LOCKS, "the journal lacks locks")
             .edit("RecordKind", "changes.changed(entry.key(), locks.number());", ""),
         of("unknown-cursor-keeps-records", Focus.DEPOSED_CACHES, "a cache is never emptied")
-            .edit("GroupCache", "minStamp = stamp;", ""),
+            .edit("GroupCache", "minFillNumber = fillNumber;", ""),
         of(
                 "overrun-not-reported",
                 Focus.LAGGING_CACHES,
                 "a cursor skips changes that are forgotten")
             .edit(
-                "Journal",
+                "InvalidationLog",
                 "long from = cursor.getPosition();",
                 "long from = Math.max(cursor.getPosition(), end - maxChanges);"),
         of("cursor-outlives-a-restore", Focus.CACHED_RESTORES, "a cursor fits any leadership")
             .edit(
                 "GroupCache", "&& leadership.getNumber() == reply.getLeadership().getNumber()", ""),
         of("journal-number-repeats", Focus.CACHED_MOVES, "a new journal has the old one's number")
-            .edit("Journal", "number++; end = 0;", "number = 1; ring = new long[2 * maxChanges];"),
+            .edit(
+                "InvalidationLog",
+                "logId++; end = 0;",
+                "logId = 1; ring = new long[2 * maxChanges];"),
         of("journal-outlives-a-move", Focus.CACHED_MOVES, "a move begins no new journal")
             .edit(
                 "KvState",
-                "protected void servedSlotsChanged() { journal.stop(); }",
+                "protected void servedSlotsChanged() { invalidationLog.stop(); }",
                 "protected void servedSlotsChanged() {}"));
   }
 
   private static List<Mutant> records() {
     return List.of(
         of("unserved-key-filled", Focus.CACHED_MOVES, "a roll call reads any slot")
-            .edit("JournalQueries", "|| !state.serves(slot)", ""),
+            .edit("InvalidationLogQueries", "|| !state.serves(slot)", ""),
         of("locked-key-filled", Focus.CACHED_LOCKS, "a roll call reads past a lock")
-            .edit("JournalQueries", "if (lock != null &&", "if (false &&"),
+            .edit("InvalidationLogQueries", "if (lock != null &&", "if (false &&"),
         of("records-older-than-changes", Focus.BUSY_CACHES, "records are read when a call arrives")
             .edit(
-                "JournalQueries",
-                "Optional<byte[]> tryAnswer(byte[] bytes, long minIndex) {",
+                "InvalidationLogQueries",
+                "Optional<byte[]> tryServe(byte[] bytes, long minIndex) {",
                 """
                 private final java.util.Map<ByteString, JournalRecord> early =
                     new java.util.HashMap<>();
-                Optional<byte[]> tryAnswer(byte[] bytes, long minIndex) {
+                Optional<byte[]> tryServe(byte[] bytes, long minIndex) {
                   Messages.parse(ReadJournal.parser(), bytes)
                       .getKeysList()
                       .forEach(key -> early.put(key, read(key)));
                 """)
             .edit(
-                "JournalQueries",
+                "InvalidationLogQueries",
                 "JournalRecord record = read(key);",
                 "var record = early.get(key);"),
         of("late-answer-fills", Focus.DEPOSED_CACHES, "an abandoned round's records are kept")
             .edit(
-                "GroupRoll",
-                "if (!rounds.contains(answered)) {",
+                "GroupRollCaller",
+                "if (!rounds.contains(round)) {",
                 """
-                if (!rounds.contains(answered)) {
+                if (!rounds.contains(round)) {
                   JournalPage late = pageOf(reply);
                   for (int i = 0; late != null && i < late.getRecordsCount(); i++) {
-                    view.fill(answered.wanted.get(i), late.getRecords(i), calls.nextStamp());
+                    groupCache.fill(round.requestedKeys.get(i), late.getRecords(i), rollCalls.nextFillNumber());
                   }
                 """),
         of("overtaken-answer-fills", Focus.BUSY_CACHES, "a round's records undo a later change")
-            .edit("GroupRoll", "if (fit != GroupCache.Fit.OVERTAKEN) {", "if (true) {"),
+            .edit(
+                "GroupRollCaller",
+                "if (result != GroupCache.AdvanceResult.OVERTAKEN) {",
+                "if (true) {"),
         of("ordinary-read-fills", Focus.DEPOSED_CACHES, "the result of an ordinary read is cached")
             .edit("RollCalls", REMEMBER, REMEMBER_AS_FILLED)
             .edit(
@@ -164,7 +173,7 @@ final class CacheMutants {
                   if (result instanceof KvAnswer.Found it) {
                     var record = new CachedRecord(ValueType.VALUE_TYPE_STRING, it.value(),
                         it.revision(), it.changeRevision(), it.expiresAtMillis(), false);
-                    filled.onLoop(cache -> cache.remember(read.key(), record));
+                    filled.runOnLoop(cache -> cache.remember(read.key(), record));
                   }
                   answer.complete(result);
                 }
@@ -176,20 +185,23 @@ final class CacheMutants {
                 "roll-call-with-the-logs-time",
                 Focus.QUIET_CACHES,
                 "a leader tells its last entry's time")
-            .edit("Presence", "clock.publishedMillis()", "stateMachine.machine.clockMillis()"),
-        of("due-record-used", Focus.QUIET_CACHES, "a cached key outlives its deadline")
-            .edit("GroupRoll", IS_DUE, ""),
-        of("roll-call-expires-a-key", Focus.QUIET_CACHES, "a record that is due counts as absent")
-            .edit("GroupRoll", IS_DUE, "")
             .edit(
-                "GroupRoll",
+                "RollCallResponder",
+                "clock.publishedMillis()",
+                "stateMachine.machine.clockMillis()"),
+        of("due-record-used", Focus.QUIET_CACHES, "a cached key outlives its deadline")
+            .edit("GroupRollCaller", IS_DUE, ""),
+        of("roll-call-expires-a-key", Focus.QUIET_CACHES, "a record that is due counts as absent")
+            .edit("GroupRollCaller", IS_DUE, "")
+            .edit(
+                "GroupRollCaller",
                 "lookup.records[i] = record;",
-                "lookup.records[i] = record.isDue(view.groupMillis()) ? CachedRecord.ABSENT : record;"),
+                "lookup.records[i] = record.isExpired(groupCache.groupMillis()) ? CachedRecord.ABSENT : record;"),
         of(
                 "cached-groups-at-two-instants",
                 Focus.BUSY_CACHES,
                 "a read of two groups takes new records")
-            .edit("RollCalls", "lookup.atOneInstant && lookup.awaitedGroups > 1", "false"));
+            .edit("RollCalls", "lookup.atomic && lookup.awaitedGroups > 1", "false"));
   }
 
   private static List<Mutant> guesses() {
@@ -199,8 +211,8 @@ final class CacheMutants {
         of("guess-unchecked", Focus.CACHED_REDIS, "a commit does not check a guess")
             .edit(
                 "CommitPlan",
-                "Condition condition = key.checked",
-                "Condition condition = key.checked && !key.speculative"),
+                "Condition condition = key.needsValidation",
+                "Condition condition = key.needsValidation && !key.speculative"),
         of(
                 "guess-without-a-commit",
                 Focus.CACHED_REDIS,
@@ -220,28 +232,29 @@ final class CacheMutants {
                 "notBeforeNanos"),
         of("stale-bound-from-the-answer", Focus.BUSY_CACHES, "the bound counts from a round's end")
             .edit(
-                "GroupRoll",
+                "GroupRollCaller",
                 "confirmedNanos = confirmed.sentNanos;",
-                "confirmedNanos = calls.now();"),
+                "confirmedNanos = rollCalls.now();"),
         of("stale-by-the-leader-alone", Focus.DEPOSED_CACHES, "a leader renews the bound by itself")
             .edit(
-                "GroupRoll",
-                "answered.leaderHasAnswered = true;",
+                "GroupRollCaller",
+                "round.leaderHasAnswered = true;",
                 """
-                answered.leaderHasAnswered = true;
+                round.leaderHasAnswered = true;
                 isConfirmed = true;
-                confirmedNanos = answered.sentNanos;
+                confirmedNanos = round.sentNanos;
                 """),
         of("stale-from-another-leader", Focus.DEPOSED_CACHES, "a confirmation outlives its journal")
-            .edit("GroupRoll", "isConfirmed &= fit != GroupCache.Fit.BEGINS_ANEW;", ""),
+            .edit(
+                "GroupRollCaller", "isConfirmed &= result != GroupCache.AdvanceResult.RESET;", ""),
         of(
                 "stale-misses-own-write",
                 Focus.CACHED_REDIS,
                 "a connection's SET does not hold its reads")
             .edit(
                 "CommandDispatcher",
-                "readsStale && !command.isFromCache",
-                "readsStale && !command.isFromCache && !command.reply().equals(Reply.OK)"),
+                "allowStaleReads && !command.isFromCache",
+                "allowStaleReads && !command.isFromCache && !command.reply().equals(Reply.OK)"),
         of("stale-goes-back", Focus.CACHED_REDIS, "an ordinary read does not hold later ones")
             .edit("CommandDispatcher", "send(read,", "read.isFromCache = true; send(read,"),
         of("stale-after-watch", Focus.CACHED_REDIS, "a connection that watches reads stale records")

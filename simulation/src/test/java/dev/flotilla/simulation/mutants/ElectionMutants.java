@@ -35,9 +35,9 @@ final class ElectionMutants {
             .in(Focus.ELECTIONS)
             .edit(
                 "Election",
-                "boolean free = replica.voteState.vote() == request.from() ||"
+                "boolean voteAvailable = replica.voteState.vote() == request.from() ||"
                     + " (replica.voteState.vote() == HardState.NO_VOTE && replica.leader == 0);",
-                "boolean free = replica.role != Role.LEADER;")
+                "boolean voteAvailable = replica.role != Role.LEADER;")
             .edit("VoteState", "if (vote != HardState.NO_VOTE) {", "if (term < 0) {")
             .edit(
                 "Invariants",
@@ -61,16 +61,16 @@ final class ElectionMutants {
                 "private final Quorum quorum; private int repeated;")
             .edit(
                 "VoteTally",
-                "if (quorum.holds(granted::contains)) {",
-                "int[] spare = {repeated}; if (quorum.holds(voter ->"
+                "if (quorum.isSatisfiedBy(granted::contains)) {",
+                "int[] spare = {repeated}; if (quorum.isSatisfiedBy(voter ->"
                     + " granted.contains(voter) || spare[0]-- > 0)) {"),
         Mutant.of("refusals-counted-as-votes", "thesis 3.4", "a refusal counts as a vote")
             .in(Focus.ELECTIONS)
             .edit(
                 "Election",
-                "answers.record(reply.from(), reply.granted()); resolve(answers); } void"
+                "votes.record(reply.from(), reply.granted()); actOnOutcome(votes); } void"
                     + " onHardStateDurable",
-                "answers.record(reply.from(), true); resolve(answers); } void"
+                "votes.record(reply.from(), true); actOnOutcome(votes); } void"
                     + " onHardStateDurable"),
         Mutant.of(
                 "stale-replies-accepted",
@@ -116,8 +116,8 @@ final class ElectionMutants {
             .in(Focus.TAILS)
             .edit(
                 "FollowerHandler",
-                "void answerStaleLeader(Message message) {",
-                "void answerStaleLeader(Message message) { if (message.term() > 0) {"
+                "void replyToStaleLeader(Message message) {",
+                "void replyToStaleLeader(Message message) { if (message.term() > 0) {"
                     + " return; }")
             .edit(
                 "Election",

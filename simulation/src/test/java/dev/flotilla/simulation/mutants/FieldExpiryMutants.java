@@ -16,7 +16,7 @@ final class FieldExpiryMutants {
                 "if (isWanted ||",
                 "key.checked &= !trace.hasExpiredFields; if (isWanted ||"),
         of("expired-fields-counted", "HLEN counts fields that have expired")
-            .edit("ExpiringFields", "Math.max(0, byName.size() - expired)", "byName.size()"),
+            .edit("ExpiringFields", "Math.max(0, byName.size() - expiredCount)", "byName.size()"),
         of("expired-fields-read", "reads ignore the watermark")
             .edit("ExpiringFields", "field != null && isLive(field) ? field : null", "field"),
         of("empty-hash-stays", "a key outlives its last field")
@@ -24,7 +24,10 @@ final class FieldExpiryMutants {
         of("persistent-fields-expire", "a key ends with its last deadline")
             .edit("ExpiringFields", "hasPersistentFields ? 0", "false ? 0"),
         of("last-deadline-becomes-ttl", "a write takes the last deadline for the expiry of the key")
-            .edit("Item", "FieldExpiry.keyExpiryOf(type, value, endsAtMillis)", "endsAtMillis"),
+            .edit(
+                "Item",
+                "FieldExpiry.keyExpiryOf(type, value, effectiveExpiryMillis)",
+                "effectiveExpiryMillis"),
         of("deadline-below-watermark", "a slower clock sets deadlines that have expired")
             .edit("LiveHashes", "fields == null ? 0 : fields.watermark()", "0"),
         of("backlog-not-indexed", "fields that a read has expired are never removed")

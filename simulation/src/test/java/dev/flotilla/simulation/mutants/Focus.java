@@ -18,7 +18,7 @@ import java.util.function.UnaryOperator;
  */
 enum Focus {
   /** Everything, as drawn. */
-  SWARM(new Script(seed -> Scenarios.draw(seed, Scenarios.Profile.SWARM))),
+  SWARM(new Script(seed -> Scenarios.generate(seed, Scenarios.Profile.SWARM))),
 
   /** Leaders come and go, messages are repeated. */
   ELECTIONS(sketch ->
@@ -203,7 +203,7 @@ enum Focus {
   REROUTES(new Script(MoveScenarios::lostAnswers)),
 
   /** The same, for writes in batches. */
-  BATCHES(new Script(seed -> MoveScenarios.lostAnswers(seed).with(Scenario.Service.BATCHES))),
+  BATCHES(new Script(seed -> MoveScenarios.lostAnswers(seed).with(Scenario.Feature.BATCHES))),
 
   /** Nodes join. */
   GROWTH(new Script(ScriptedRuns::growth)),
@@ -303,24 +303,24 @@ enum Focus {
   CUT_LARGE(new Script(LargeRuns::cuts)),
 
   /** The key counters meet all faults, and upgrades. */
-  KEY_COUNTS(new Script(seed -> Scenarios.draw(seed, Scenarios.Profile.REDIS))),
+  KEY_COUNTS(new Script(seed -> Scenarios.generate(seed, Scenarios.Profile.REDIS))),
 
   /** DBSIZE and FLUSHDB meet moves and locks. */
   MOVING_KEY_COUNTS(
       new Script(seed ->
           ContendedRuns.ofRedis(ContendedRuns.movesOfLocks(seed))
-              .with(Scenario.Service.KEY_COUNTS))),
+              .with(Scenario.Feature.KEY_COUNTS))),
 
   /** Quotas meet all faults of a cluster whose slots move. */
-  QUOTAS(new Script(seed -> Scenarios.draw(seed, Scenarios.Profile.QUOTAS))),
+  QUOTAS(new Script(seed -> Scenarios.generate(seed, Scenarios.Profile.QUOTAS))),
 
   /** Backups of a cluster with quotas are restored. */
-  CUT_QUOTAS(new Script(seed -> ContendedRuns.cuts(seed).with(Scenario.Service.QUOTAS))),
+  CUT_QUOTAS(new Script(seed -> ContendedRuns.cuts(seed).with(Scenario.Feature.QUOTAS))),
 
   /** As BUSY_REDIS, but all reads go to the leaders. */
   UNCACHED_REDIS(
       new Script(seed ->
-          ContendedRuns.ofRedis(ContendedRuns.busy(seed)).with(Scenario.Service.ORDINARY_READS))),
+          ContendedRuns.ofRedis(ContendedRuns.busy(seed)).with(Scenario.Feature.UNCACHED_READS))),
 
   /** Caches follow keys that keep changing. */
   BUSY_CACHES(new Script(CachedRuns::busy)),

@@ -14,7 +14,7 @@ final class GroupCommitMutants {
                 "shortLived.drain(this::buffer); DirtySegment segment",
                 "DirtySegment segment"),
         of("short-lived-not-scanned", Focus.MOVING_TRANSACTIONS, "a scan omits the locks in memory")
-            .edit("WriteBackEngine", "shortLived.mayHaveFrom(from)", "false"),
+            .edit("WriteBackEngine", "shortLived.mayHaveKeysFrom(from)", "false"),
         of("drained-delete-absorbed", Focus.BUSY_REDIS, "a stored lock is deleted only in memory")
             .edit(
                 "ShortLivedRecords",

@@ -29,8 +29,8 @@ final class IntentMutants {
         hot("large-writers-pass", "writers pass an intent that has no write yet")
             .edit(
                 "LockTable",
-                "held == null ? intents.on(slot, key)",
-                "held == null ? (intents.on(slot, key) instanceof KeyLock it && it.writes() ? it : null)"),
+                "held == null ? intents.findLock(slot, key)",
+                "held == null ? (intents.findLock(slot, key) instanceof KeyLock it && it.writes() ? it : null)"),
         hot("large-lock-ignores-ordinary", "an intent is granted under an ordinary lock")
             .edit("IntentSteps", "records.locks().hasOrdinaryLock(key)", "false"),
         busy("large-lock-ignores-intent", "two attempts hold one key")
@@ -50,10 +50,10 @@ final class IntentMutants {
             .edit("TxnQueries", "!lock.attempt().equals(snapshot.getOwner())", "true"),
         hot("large-revision-of-header", "a key that was locked late gets an older revision")
             .edit(
-                "PartDraft",
+                "SubTransaction",
                 "long revision = group.revision(slot) + 1;",
-                "long revision = isOfLargeTransaction && records.intents().on(slot, name) != null"
-                    + " ? records.intents().on(slot, name).lock().getNumber()"
+                "long revision = inLargeTransaction && records.intents().findLock(slot, name) != null"
+                    + " ? records.intents().findLock(slot, name).lock().getNumber()"
                     + " : group.revision(slot) + 1;"));
   }
 
@@ -74,7 +74,7 @@ final class IntentMutants {
                 "a listing omits a key that is due under its intent")
             .edit("KeyListing", "!records.intents().suspendsExpiry(slot, name)", "true"),
         busy("large-count-passes", "DBSIZE passes prepared intents")
-            .edit("IntentSteps", "header.writtenAt(group.clockMillis())", "header"));
+            .edit("IntentSteps", "header.withFirstWriteAt(group.clockMillis())", "header"));
   }
 
   private static List<Mutant> ofPages() {
@@ -99,8 +99,8 @@ final class IntentMutants {
         late("large-begin-comes-last", "the primary lock is stored just before the Commit")
             .edit(
                 "LargeAttempt",
-                "return lease(LargeStep.Kind.KIND_BEGIN).thenRun(this::renewLater);",
-                "return CompletableFuture.allOf(); } public CompletableFuture<?> beginLate() { headers.put(anchorSlot(), 0L); return lease(LargeStep.Kind.KIND_BEGIN);")
+                "return sendLeaseStep(LargeStep.Kind.KIND_BEGIN).thenRun(this::renewLater);",
+                "return CompletableFuture.allOf(); } public CompletableFuture<?> beginLate() { headers.put(primarySlot(), 0L); return sendLeaseStep(LargeStep.Kind.KIND_BEGIN);")
             .edit(
                 "LargeCommit",
                 "attempt.commit(messages)",
@@ -115,19 +115,19 @@ final class IntentMutants {
                 Focus.QUIET_LARGE,
                 "a Commit accepts an aborted primary lock")
             .edit(
-                "AnchorSteps",
+                "PrimarySteps",
                 "return primary != null && primary.isUndecided()",
                 "return primary != null"),
         late("large-commit-ignores-number", "a Commit accepts a header that a late step created")
             .edit(
-                "AnchorSteps",
+                "PrimarySteps",
                 "return primary != null && primary.isUndecided() &&",
                 "return primary != null && primary.isUndecided() || false &&"),
         late("large-abort-leaves-primary", "an Abort does not mark the primary lock")
-            .edit("AnchorSteps", "decidePrimaryLock(attempt, false);", ""),
+            .edit("PrimarySteps", "decidePrimaryLock(attempt, false);", ""),
         late("large-abort-ignores-decision", "an Abort takes a resolved primary lock for an abort")
             .edit(
-                "AnchorSteps",
+                "PrimarySteps",
                 "if (decision != null) { return OK",
                 "if (decision != null && (attempt.getBallot() > 1 || records.intents().header(attempt.getAnchorSlot(), attempt) != null)) { return OK"),
         late("large-rollback-in-doubt", "a Commit without an answer is rolled back")
@@ -146,26 +146,26 @@ final class IntentMutants {
             .edit(
                 "ResolverCalls",
                 "|| result.get().getStatus() == Status.STATUS_OK",
-                "|| step.hasResolve() || result.get().getStatus() == Status.STATUS_OK"));
+                "|| command.hasResolve() || result.get().getStatus() == Status.STATUS_OK"));
   }
 
   private static List<Mutant> ofLateSteps() {
     return List.of(
         late("large-second-lock-drops-write", "a late Lock replaces a prepared intent")
-            .edit("IntentSteps", "own == null || !own.isGranted()", "true"),
+            .edit("IntentSteps", "ownIntent == null || !ownIntent.isGranted()", "true"),
         late("large-decided-header-accepts-steps", "a late step changes a header with an outcome")
             .edit("IntentSteps", "header != null && !header.isUndecided()", "false"),
         late("large-outcome-changes", "a stale rollback drops a committed primary lock")
             .edit("IntentHeader", "!isUndecided() ? outcome", "false ? outcome"),
         late("large-commit-leaves-primary", "a Commit does not mark the primary lock")
-            .edit("AnchorSteps", "decidePrimaryLock(commit.getAttempt(), true);", ""),
+            .edit("PrimarySteps", "decidePrimaryLock(commit.getAttempt(), true);", ""),
         of(
                 "large-resolve-ignores-number",
                 Focus.QUIET_LARGE,
                 "a decision commits a header that a late step created")
             .edit(
                 "IntentResolution",
-                "listed.getNumber() == header.number()",
+                "listed.getNumber() == header.lockNumber()",
                 "listed.getNumber() != 0"),
         late("large-page-id-reused", "a late Stage takes over the pages of a live collection")
             .edit(
@@ -181,8 +181,8 @@ final class IntentMutants {
         hot("large-intent-not-queued", "ordinary locks overtake a waiting intent")
             .edit(
                 "LockTable",
-                "held == null ? intents.on(slot, key)",
-                "held == null ? (intents.on(slot, key) instanceof KeyLock it && intents.get(slot, it.attempt(), key).isGranted() ? it : null)"),
+                "held == null ? intents.findLock(slot, key)",
+                "held == null ? (intents.findLock(slot, key) instanceof KeyLock it && intents.get(slot, it.attempt(), key).isGranted() ? it : null)"),
         hot(
                 "large-highest-ballot",
                 "an ordinary transaction keeps its locks, and waits for an intent")
@@ -191,11 +191,11 @@ final class IntentMutants {
             .edit("LargeJob", "job.mustNotCommit()", "job.source.isClosed()"),
         late("large-obeys-fence", "another transaction's abort kills a large attempt")
             .edit(
-                "AnchorSteps",
+                "PrimarySteps",
                 "holdsPrimaryLock(commit) ?",
                 "holdsPrimaryLock(commit) && attempt.getBallot() > records.fence(attempt.getAnchorSlot()).ballot() ?"),
         late("large-lease-ignored", "an Abort succeeds during the lease")
-            .edit("AnchorSteps", "group.clockMillis() < primary.leaseUntilMillis()", "false"),
+            .edit("PrimarySteps", "group.clockMillis() < primary.leaseUntilMillis()", "false"),
         of("large-lease-not-renewed", Focus.QUIET_LARGE, "a Renew does not extend the lease")
             .edit(
                 "IntentSteps",
@@ -207,7 +207,7 @@ final class IntentMutants {
                 "the resolver overlooks a primary lock without intents")
             .edit("StateMachine", "&& lockedSinceMillis == 0", ""),
         of("large-lease-never-ends", Focus.CUT_LARGE, "a dead coordinator keeps its locks")
-            .edit("AnchorSteps", "group.clockMillis() < primary.leaseUntilMillis()", "true"));
+            .edit("PrimarySteps", "group.clockMillis() < primary.leaseUntilMillis()", "true"));
   }
 
   private static List<Mutant> ofMovesAndRestores() {
@@ -231,8 +231,8 @@ final class IntentMutants {
         of("large-restore-keeps-primary", Focus.CUT_LARGE, "undecided headers outlast a restore")
             .edit(
                 "KvRestore",
-                "endIntents(state, records, held, commits);",
-                "if (commits) endIntents(state, records, held, true);"));
+                "resolveIntents(state, records, held, commits);",
+                "if (commits) resolveIntents(state, records, held, true);"));
   }
 
   private static Mutant busy(String name, String what) {

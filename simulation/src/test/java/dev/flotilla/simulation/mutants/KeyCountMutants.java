@@ -19,7 +19,8 @@ final class KeyCountMutants {
             .edit("SlotSetCounter", "stored.length == 0 ? null : stored", "null"),
         of("count-lost-in-restore", "restored collections are not counted")
             .in(Focus.CUT_REDIS)
-            .edit("KvRestore", "DataRecord record)", "DataRecord record && !record.isTyped())"),
+            .edit(
+                "KvRestore", "DataRecord record)", "DataRecord record && !record.isCollection())"),
         ofMoves("count-includes-released", "a slot counts at its source until it is trimmed")
             .edit("DatabaseCounters", "served.addAll(-1, outgoing.totals());", ""),
         ofMoves("count-includes-imported", "a slot counts at its target while it is copied")

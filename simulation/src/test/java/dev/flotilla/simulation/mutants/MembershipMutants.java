@@ -34,23 +34,23 @@ final class MembershipMutants {
             .in(Focus.MEMBERS)
             .edit(
                 "Quorum",
-                "return outgoing.length == 0 ? value : Math.min(value, reachedBy(outgoing,"
+                "return outgoing.length == 0 ? value : Math.min(value, majorityValue(outgoing,"
                     + " valueOf));",
                 "return value;")
             .edit(
                 "Quorum",
-                "return majorityOf(incoming, yes) && (outgoing.length == 0 || majorityOf(outgoing,"
-                    + " yes));",
-                "return majorityOf(incoming, yes);"),
+                "return majorityOf(incoming, agrees) && (outgoing.length == 0 || majorityOf(outgoing,"
+                    + " agrees));",
+                "return majorityOf(incoming, agrees);"),
         Mutant.of("learners-counted", "H48", "learners count like voters")
             .in(Focus.MEMBERS)
             .edit(
                 "Quorum",
-                "incoming = ascending(membership.voters());",
+                "incoming = toSortedArray(membership.voters());",
                 "java.util.TreeSet<Integer> everyone = new"
                     + " java.util.TreeSet<>(membership.voters());\n"
                     + "    everyone.addAll(membership.learners());\n"
-                    + "    incoming = ascending(everyone);"),
+                    + "    incoming = toSortedArray(everyone);"),
         Mutant.of(
                 "initialised-by-a-majority",
                 "H50",
@@ -88,7 +88,10 @@ final class MembershipMutants {
                 "a replica that rejoined and is damaged again passes for the one that rejoined")
             .within(500)
             .in(Focus.DAMAGE)
-            .edit("ReplicaFolder", "return justCreated && isRejoining();", "return isRejoining();"),
+            .edit(
+                "ReplicaDirectory",
+                "return justCreated && isRejoining();",
+                "return isRejoining();"),
         Mutant.of(
                 "snapshot-keeps-newer-membership",
                 "H40",
@@ -125,7 +128,7 @@ final class MembershipMutants {
             .in(Focus.MEMBERS)
             .edit(
                 "ConfigChange",
-                "boolean leaves = !effective.isVoter(replica.self);",
-                "boolean leaves = effective.isEmpty();"));
+                "boolean leaderRemoved = !effective.isVoter(replica.self);",
+                "boolean leaderRemoved = effective.isEmpty();"));
   }
 }

@@ -32,7 +32,7 @@ final class MoveMutants {
         of("sweep-ignores-moves", "the expiry sweep changes frozen and imported records")
             .edit(
                 "KvStateMachine",
-                "if (state().transfers().holds(KeyCodec.slotOf(due.recordKey()))) {",
+                "if (state().transfers().isMoving(KeyCodec.slotOf(due.recordKey()))) {",
                 "if (due.atMillis() < 0) {"),
         of("seal-ignores-the-time", "a target whose time is behind the source's takes the slots")
             .edit(
@@ -43,8 +43,8 @@ final class MoveMutants {
             .in(Focus.LATE_STEPS)
             .edit(
                 "KvState",
-                "return slotTable.owns(slot) && !transfers().pauses(slot);",
-                "return slotTable.owns(slot) && (!transfers().pauses(slot) || clockMillis() > changedAtMillis + 300);")
+                "return slotTable.owns(slot) && !transfers().isInHandover(slot);",
+                "return slotTable.owns(slot) && (!transfers().isInHandover(slot) || clockMillis() > changedAtMillis + 300);")
             .edit(
                 "MovableState",
                 "public final void setTransfers(Transfers changed) {",
@@ -53,8 +53,8 @@ final class MoveMutants {
             .in(Focus.LATE_STEPS)
             .edit(
                 "KvState",
-                "return slotTable.owns(slot) && !transfers().pauses(slot);",
-                "return slotTable.owns(slot) ? !transfers().pauses(slot) : transfers().pauses(slot);"),
+                "return slotTable.owns(slot) && !transfers().isInHandover(slot);",
+                "return slotTable.owns(slot) ? !transfers().isInHandover(slot) : transfers().isInHandover(slot);"),
         of("pages-without-sessions", "sessions stay behind, and no digest counts them")
             .edit(
                 "SlotScan",
@@ -72,13 +72,13 @@ final class MoveMutants {
             .in(Focus.LATE_STEPS)
             .edit(
                 "MoveExecutor",
-                "if (id <= outgoing.id()) { return outgoing.is(",
-                "if (id == outgoing.id()) { return outgoing.is(")
+                "if (id <= outgoing.id()) { return outgoing.isInPhase(",
+                "if (id == outgoing.id()) { return outgoing.isInPhase(")
             .edit("MoveExecutor", "if (id > incoming.id()) {", "if (id != incoming.id()) {")
             .edit(
                 "MoveExecutor",
-                "if (id <= outgoing.id()) { return past();",
-                "if (id == outgoing.id()) { return past();")
+                "if (id <= outgoing.id()) { return outdatedStep();",
+                "if (id == outgoing.id()) { return outdatedStep();")
             .edit("MoveExecutor", "if (id <= incoming.id()) {", "if (id == incoming.id()) {"));
   }
 

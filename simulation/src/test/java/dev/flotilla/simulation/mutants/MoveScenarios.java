@@ -4,7 +4,7 @@ import dev.flotilla.raft.NodeOptions;
 import dev.flotilla.raft.core.RaftOptions;
 import dev.flotilla.simulation.Scenario;
 import dev.flotilla.simulation.Scenarios;
-import dev.flotilla.simulation.control.Step;
+import dev.flotilla.simulation.control.MoveStep;
 import dev.flotilla.simulation.faults.Fault;
 import dev.flotilla.simulation.faults.Fault.Kind;
 import dev.flotilla.simulation.faults.StepTarget;
@@ -53,17 +53,17 @@ final class MoveScenarios {
         20,
         List.of(
             new Fault(Kind.STEP_TROUBLE, ADD_MILLIS + 1_000, CHAOS_MILLIS, 0, 0, 30),
-            atStep(Kind.ISOLATE_AT_STEP, 700, new StepTarget(Step.DECIDE, false, Side.META))));
+            atStep(Kind.ISOLATE_AT_STEP, 700, new StepTarget(MoveStep.DECIDE, false, Side.META))));
   }
 
   static Scenario lostAnswers(long seed) {
     Fault lost =
-        atStep(Kind.ANSWERS_LOST_AT_STEP, 400, new StepTarget(Step.BEGIN, true, Side.SOURCE));
+        atStep(Kind.ANSWERS_LOST_AT_STEP, 400, new StepTarget(MoveStep.BEGIN, true, Side.SOURCE));
     return scenario(seed, 0, Collections.nCopies(6, lost));
   }
 
   private static Fault atStep(Kind kind, int forMillis, StepTarget target) {
-    return new Fault(kind, ADD_MILLIS, forMillis, 0, 0, target.amount());
+    return new Fault(kind, ADD_MILLIS, forMillis, 0, 0, target.encode());
   }
 
   private static Scenario scenario(long seed, int expiringPercent, List<Fault> chosen) {
@@ -71,7 +71,7 @@ final class MoveScenarios {
     faults.add(new Fault(Kind.ADD_GROUP, ADD_MILLIS, 0, 0, 0, 0));
     faults.add(new Fault(Kind.REMOVE_GROUP, 4_000, 0, 0, 0, 0));
     WorkloadPlan workload = new WorkloadPlan(8, 400, 16, 15, 20, 10, 30, 0, expiringPercent, 8);
-    ClusterPlan drawn = Scenarios.draw(seed, Scenarios.Profile.ELASTIC).cluster();
+    ClusterPlan drawn = Scenarios.generate(seed, Scenarios.Profile.ELASTIC).cluster();
     // The new group goes to the empty nodes, so its time does not follow that of the first group.
     TreeMap<Integer, SortedSet<Integer>> groups = new TreeMap<>();
     List.of(1, Topology.META).forEach(group -> groups.put(group, new TreeSet<>(List.of(1, 2, 3))));

@@ -19,25 +19,25 @@ final class MvccMutants {
         of(
                 "refused-transaction-uses-a-revision",
                 "a transaction that is undone leaves its revision")
-            .edit("MvccState", "revision = revisionAtMark;", ""),
+            .edit("MvccState", "revision = savedRevision;", ""),
         of("refused-transaction-leaves-writes", "a transaction that fails halfway is not undone")
             .edit("MvccCommandExecutor", "state.rollback();", ""),
         of("comparison-sees-own-writes", "nested comparisons see the writes before them")
             .edit(
                 "Transactions",
-                "boolean holds = decisions.remove();",
-                "boolean holds = decisions.remove() &&"
+                "boolean succeeded = comparisonResults.remove();",
+                "boolean succeeded = comparisonResults.remove() &&"
                     + " txn.getCompareList().stream().allMatch(this::holds);"),
         of("repeated-transaction-takes-effect-again", "numbered commands are not looked up")
             .edit(
                 "MvccCommandExecutor",
                 "return executeOnce(command, bytes);",
-                "return executeNow(command);"),
+                "return applyCommand(command);"),
         of("past-value-shown-too-long", "a revision shows the value that it replaced")
             .edit(
                 "KeyScan",
-                "if (decided || MvccKeys.revision(recordKey) <= revision) {",
-                "if (decided || MvccKeys.revision(recordKey) < revision) {"),
+                "if (versionFound || MvccKeys.revision(recordKey) <= revision) {",
+                "if (versionFound || MvccKeys.revision(recordKey) < revision) {"),
         of("newer-keys-in-old-revisions", "a past revision shows keys that were written later")
             .edit(
                 "KeyScan",

@@ -25,43 +25,45 @@ final class PlannerMutants {
                 "paused-placement-goes-on",
                 "steps run although placement is paused",
                 Focus.LEADERS_MOVED_BACK)
-            .edit("Brakes", "return settings.paused() ?", "return false ?"),
+            .edit("SafetyLimits", "return settings.paused() ?", "return false ?"),
         of(
                 "repairs-in-a-large-outage",
                 "steps run while half of the nodes are silent",
                 Focus.MANY_DOWN)
-            .edit("Brakes", "3 * suspect > expected.size()", "suspect > expected.size()"),
+            .edit("SafetyLimits", "3 * suspect > expected.size()", "suspect > expected.size()"),
         of("no-limit-of-moves", "any number of replicas move at once", Focus.GROWTH)
-            .edit("Brakes", "draft.otherMoves >= maxMoves", "draft.otherMoves < 0"),
+            .edit("SafetyLimits", "draft.otherMoves >= maxMoves", "draft.otherMoves < 0"),
         of(
                 "slots-move-while-commits-are-slow",
                 "shares change while a node is down",
                 Focus.UNEVEN_BYTES)
-            .edit("ShareBalance", ".or(brakes::slowCommits)", "")
+            .edit("ShareBalance", ".or(limits::checkCommitLatency)", "")
             // A silent node also counts as one without disk space.
             .edit(
-                "Brakes",
+                "SafetyLimits",
                 "left < DISK_MARGIN_BYTES",
-                "(node.answers && left < DISK_MARGIN_BYTES)"));
+                "(node.reachable && left < DISK_MARGIN_BYTES)"));
   }
 
   private static List<Mutant> ofTargets() {
     return List.of(
         of("silent-target", "a voter is replaced by a node that does not answer", Focus.STUCK_MOVE)
-            .edit("Brakes", "return target.answers;", "return true;")
+            .edit("SafetyLimits", "return target.reachable;", "return true;")
             .edit(
-                "Brakes", "left < DISK_MARGIN_BYTES", "(node.answers && left < DISK_MARGIN_BYTES)"),
+                "SafetyLimits",
+                "left < DISK_MARGIN_BYTES",
+                "(node.reachable && left < DISK_MARGIN_BYTES)"),
         of("two-snapshots-at-once", "a node receives several replicas at once", Focus.FULL_TARGET)
-            .edit("Brakes", "return incoming != null ?", "return false ?"),
+            .edit("SafetyLimits", "return incoming != null ?", "return false ?"),
         of("disk-limit-ignored", "a replica goes to a disk that is 90 % full", Focus.FULL_TARGET)
-            .edit("Brakes", "used * 100 > total * maxDiskPercent", "used > total"),
+            .edit("SafetyLimits", "used * 100 > total * maxDiskPercent", "used > total"),
         of("replica-limit-ignored", "a node gets more replicas than it may have", Focus.FULL_TARGET)
-            .edit("Brakes", "node.groups.size() >= limit", "node.groups.size() < 0"),
+            .edit("SafetyLimits", "node.groups.size() >= limit", "node.groups.size() < 0"),
         of(
                 "uptime-ignored",
                 "a node gets replicas and leaderships as soon as it starts",
                 Focus.GROWTH)
-            .edit("Brakes", "minUptimeMillis - node.status.getUptimeMillis()", "0"));
+            .edit("SafetyLimits", "minUptimeMillis - node.status.getUptimeMillis()", "0"));
   }
 
   private static List<Mutant> ofGroups() {
@@ -70,12 +72,13 @@ final class PlannerMutants {
                 "two-moves-of-one-group",
                 "a repair starts while another replica of its group moves",
                 Focus.STUCK_MOVE)
-            .edit("Brakes", "return group.movesReplica ? holds(", "return false ? holds("),
+            .edit(
+                "SafetyLimits", "return group.movesReplica ? blocked(", "return false ? blocked("),
         of(
                 "incomplete-group-balanced",
                 "a live voter moves while another one is down",
                 Focus.MAINTENANCE)
-            .edit("Brakes", "!votes(group, voter)", "false"),
+            .edit("SafetyLimits", "!isActiveVoter(group, voter)", "false"),
         of(
                 "balance-without-gain",
                 "a replica moves to a node that has only one fewer",
@@ -84,15 +87,20 @@ final class PlannerMutants {
                 "ReplicaBalance",
                 "from.groups.size() - to.groups.size() < 2",
                 "from.groups.size() - to.groups.size() < 1")
-            .edit("Brakes", "from.replicas - to.replicas < 2", "from.replicas - to.replicas < 1"),
+            .edit(
+                "SafetyLimits",
+                "from.replicaCount - to.replicaCount < 2",
+                "from.replicaCount - to.replicaCount < 1"),
         of("no-cooldown-of-members", "a group's members change again at once", Focus.GROWTH)
-            .edit("Brakes", "return unseen || changedMillis != 0", "return unseen"),
+            .edit("SafetyLimits", "return unrecorded || changedMillis != 0", "return unrecorded"),
         of(
                 "no-cooldown-of-leaders",
                 "a group's leadership moves again at once",
                 Focus.LEADERS_MOVED_BACK)
             .edit(
-                "Brakes", ".filter(ReplicaStatus::hasSinceTransferMillis)", ".filter(_ -> false)"));
+                "SafetyLimits",
+                ".filter(ReplicaStatus::hasSinceTransferMillis)",
+                ".filter(_ -> false)"));
   }
 
   private static List<Mutant> ofHealth() {
@@ -101,14 +109,17 @@ final class PlannerMutants {
                 "suspect-node-replaced",
                 "a repair does not wait until the node is dead",
                 Focus.MAINTENANCE)
-            .edit("VoterRules", ".or(() -> notDeadYet(node))", ""),
+            .edit("VoterRules", ".or(() -> checkDeclaredDead(node))", ""),
         of("paused-node-replaced", "a node in maintenance is replaced", Focus.MAINTENANCE)
-            .edit("VoterRules", "return Brakes.isInMaintenance(node) ?", "return false ?"),
+            .edit("VoterRules", "return SafetyLimits.isInMaintenance(node) ?", "return false ?"),
         of(
                 "dead-although-heard",
                 "a node that its leaders hear is dead for its late reports",
                 Focus.LATE_REPORTS)
-            .edit("HealthTracker", "boolean heard =", "boolean heard = false; boolean ignored ="),
+            .edit(
+                "HealthTracker",
+                "boolean reachable =",
+                "boolean reachable = false; boolean ignored ="),
         of(
                 "stall-counts-against-nodes",
                 "a driver takes its own stall for the nodes' silence",
@@ -118,7 +129,7 @@ final class PlannerMutants {
                 "Math.min(nowNanos - lastCallNanos, settings.intervalNanos() * 3 / 2)",
                 "nowNanos - lastCallNanos"),
         of("score-ignores-the-peers", "a node is degraded although all are as slow", Focus.SICKNESS)
-            .edit("Scores", "TIMES_THE_MEDIAN * medianWithout(value)", "0"),
+            .edit("Scores", "MEDIAN_MULTIPLIER * medianWithout(value)", "0"),
         of("majority-degraded", "two of a group's three voters are degraded", Focus.SICKNESS)
             .edit("HealthTracker", "!isMinorityOfEachGroup(degraded, state)", "node < 0"));
   }

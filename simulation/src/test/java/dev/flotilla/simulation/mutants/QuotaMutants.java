@@ -13,12 +13,12 @@ final class QuotaMutants {
         of("quota-kept-through-snapshot", "a replica keeps its counts when it gets a snapshot")
             .edit(
                 "QuotaLedger",
-                "uses.setActive(false);",
-                "if (quotas.length > 0) { return; } uses.setActive(false);"),
+                "accessTimes.setActive(false);",
+                "if (quotas.length > 0) { return; } accessTimes.setActive(false);"),
         of("quota-ignores-moves", "a count stays with the group that a slot has left")
             .edit("KvState", "quotas.reassign(slotTable::owns, table::owns);", ""),
         of("quota-counts-before-the-walk", "a key that is written ahead of the walk counts twice")
-            .edit("QuotaLedger", "if (tally.hasPassed(key)) {", "if (key.length > 0) {"),
+            .edit("QuotaLedger", "if (counter.hasScanned(key)) {", "if (key.length > 0) {"),
         of("quota-lost-in-restore", "a restored cluster has no quotas")
             .in(Focus.CUT_QUOTAS)
             .edit("Rebuild", "keys.put(StateKeys.QUOTAS, quotas)", "quotas.size()"),
@@ -26,11 +26,11 @@ final class QuotaMutants {
             .in(Focus.CUT_QUOTAS)
             .edit(
                 "QuotaLedger",
-                "new Tally(measure, quota.prefixBytes);",
-                "new Tally(measure, revision > 1_000_000 ? null : quota.prefixBytes);"),
+                "new UsageCounter(measure, quota.prefixBytes);",
+                "new UsageCounter(measure, revision > 1_000_000 ? null : quota.prefixBytes);"),
         of("eviction-passes-its-prefix", "the search goes on into the keys after the quota")
             .edit(
-                "CountedQuota",
+                "QuotaState",
                 "return end == null ?",
                 "return end == null || rule.getEvicts() && !isCounting() ?")
             .edit("QuotaSteps", "&& victim.getKey().startsWith(quota.prefix)", ""),
@@ -39,9 +39,9 @@ final class QuotaMutants {
                 "a key without a TTL is evicted under the volatile policy")
             .edit("VictimSearch", "&& evictable.includes(record)", ""),
         of("every-quota-evicts", "a quota that is to refuse evicts too")
-            .edit("QuotaKeeper", "quota.getEvicts() ? 0 : sum;", "0;")
-            .edit("QuotaKeeper", "if (quota.getEvicts()) {", "if (sum >= 0) {")
-            .edit("QuotaKeeper", ".setEvicts(quota.getEvicts())", ".setEvicts(true)"));
+            .edit("QuotaEnforcer", "quota.getEvicts() ? 0 : sum;", "0;")
+            .edit("QuotaEnforcer", "if (quota.getEvicts()) {", "if (sum >= 0) {")
+            .edit("QuotaEnforcer", ".setEvicts(quota.getEvicts())", ".setEvicts(true)"));
   }
 
   private static Mutant of(String name, String what) {

@@ -15,12 +15,12 @@ final class ReadMutants {
             .in(Focus.READS)
             .edit(
                 "ReadIndex",
-                "boolean current = replica.committedInTerm();",
-                "boolean current = true;")
+                "boolean committedInTerm = replica.committedInTerm();",
+                "boolean committedInTerm = true;")
             .edit(
                 "ReadIndex",
-                "if (gathering.count > 0 && replica.committedInTerm()) {",
-                "if (gathering.count > 0) {"),
+                "if (nextBatch.count > 0 && replica.committedInTerm()) {",
+                "if (nextBatch.count > 0) {"),
         Mutant.of(
                 "read-joins-an-older-round",
                 "H2 H3",
@@ -28,15 +28,15 @@ final class ReadMutants {
             .in(Focus.READS)
             .edit(
                 "ReadIndex",
-                "gathering.round = rounds.current();",
-                "gathering.round = Math.min(rounds.current(), rounds.confirmed() + 1);"),
+                "nextBatch.round = rounds.current();",
+                "nextBatch.round = Math.min(rounds.current(), rounds.confirmedRound() + 1);"),
         Mutant.of(
                 "read-without-a-quorum", "H3", "a read does not wait for its round to be answered")
             .in(Focus.READS)
             .edit(
                 "ReadIndex",
-                "long confirmed = awaited.isEmpty() ? 0 : rounds.confirmed();",
-                "long confirmed = awaited.isEmpty() ? 0 : rounds.current();"),
+                "long confirmed = inFlight.isEmpty() ? 0 : rounds.confirmedRound();",
+                "long confirmed = inFlight.isEmpty() ? 0 : rounds.current();"),
         Mutant.of(
                 "lease-from-the-answer",
                 "H4",
@@ -44,7 +44,7 @@ final class ReadMutants {
             .in(Focus.LEASES)
             .edit(
                 "HeartbeatRounds",
-                "progress.ackedRoundSentNanos = sentNanos[(int) (answeredRound % TRACKED_ROUNDS)];",
+                "progress.ackedRoundSentNanos = sentNanos[(int) (replyRound % TRACKED_ROUNDS)];",
                 "progress.ackedRoundSentNanos = replica.nowNanos;"),
         Mutant.of("lease-kept-in-a-transfer", "H7", "a lease outlives a leadership transfer")
             .within(500)

@@ -20,8 +20,8 @@ final class RedisMutants {
             .within(30)
             .edit(
                 "BatchReader",
-                "snapshot ? KvRequest.Txn.ordered(ops, claim)",
-                "snapshot ? KvRequest.Txn.looseRead(ops, claim)"),
+                "snapshot ? KvRequest.Txn.ordered(ops, reservation)",
+                "snapshot ? KvRequest.Txn.perGroupRead(ops, reservation)"),
         of("redis-pipeline-unordered", Focus.BUSY_REDIS, "a pipeline is spread over lanes")
             .edit(
                 "Lanes",
@@ -33,13 +33,13 @@ final class RedisMutants {
                 "return refused && command.needsCluster()",
                 "return false && command.needsCluster()"),
         of("redis-lanes-ignore-refusal", Focus.BUSY_REDIS, "jobs run behind a refused job")
-            .edit("Job", "source.refusedCommand = number;", ""),
+            .edit("Job", "source.refusedCommand = commandNumber;", ""),
         of("redis-direct-set-overtaken", Focus.BUSY_REDIS, "later commands pass a direct SET")
             .edit("CommandDispatcher", "onResult)) { queue.makeBarrier(command);", "onResult)) {"),
         of("redis-stalled-batch-overtaken", Focus.BUSY_REDIS, "a pipeline passes its stalled batch")
-            .edit("Lane", "connection.holds > 0", "false"),
+            .edit("Lane", "connection.stalledJobs > 0", "false"),
         of("redis-probe-answers", Focus.BUSY_REDIS, "a pop answers from its discarded probe")
-            .edit("LaneRun", "result.needsWriteLane = true;", ""),
+            .edit("LaneRun", "result.needsRegularRun = true;", ""),
         of("redis-reply-on-engine-loop", Focus.BUSY_REDIS, "the engine loop calls a connection")
             .edit(
                 "LoopLink",
@@ -57,7 +57,10 @@ final class RedisMutants {
                 "!version.partsDropped() || !edit.after().isEmpty()",
                 "!edit.after().isEmpty()"),
         of("parts-outlive-their-key", Focus.BUSY_REDIS, "a deleted key leaves its parts behind")
-            .edit("PartStore", "records.replace(KeyCodec.garbage(slot, id), null, dueNow(0));", ""),
+            .edit(
+                "PartStore",
+                "records.replace(KeyCodec.garbage(slot, id), null, garbageDueNow(0));",
+                ""),
         of("parts-lost-in-move", Focus.MOVING_REDIS, "the new owner of a slot lacks its parts")
             .edit(
                 "MoveExecutor",

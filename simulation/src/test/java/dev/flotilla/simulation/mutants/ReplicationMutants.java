@@ -13,7 +13,7 @@ final class ReplicationMutants {
                 "H22",
                 "an entry of an older term is committed by counting")
             .in(Focus.TAILS)
-            .edit("Replication", "|| replica.log.termAt(stored) != replica.term()", ""),
+            .edit("Replication", "|| replica.log.termAt(quorumIndex) != replica.term()", ""),
         Mutant.of(
                 "commit-without-min",
                 "H20",
@@ -21,7 +21,7 @@ final class ReplicationMutants {
             .in(Focus.TAILS)
             .edit(
                 "FollowerHandler",
-                "Math.min(request.commitIndex(), verified)",
+                "Math.min(request.commitIndex(), verifiedIndex)",
                 "Math.min(request.commitIndex(), log.lastIndex())"),
         Mutant.of(
                 "heartbeat-commit-without-min",
@@ -102,7 +102,7 @@ final class ReplicationMutants {
                 "uncommitted-bytes-never-freed",
                 "H52",
                 "what was committed still counts as backlog")
-            .edit("Replication", "uncommitted.committed(stored);", ""),
+            .edit("Replication", "uncommitted.onCommitted(quorumIndex);", ""),
         Mutant.of(
                 "leader-without-quorum-goes-on",
                 "H16 H25",

@@ -30,21 +30,21 @@ final class SiteMutants {
                 "new-group-in-two-sites",
                 "a group that is added while a site is away has its majority in another",
                 Focus.LAST_SITE_AWAY)
-            .edit("GroupChanges", "majority.isPresent() && wanted.nodes().isEmpty()", "false"),
+            .edit("GroupChanges", "majority.isPresent() && request.nodes().isEmpty()", "false"),
         of(
                 "three-and-one-like-two-and-two",
                 "3 + 1 voters count as no worse than 2 + 2",
                 Focus.THREE_AND_ONE)
-            .edit("Crowding", "hasSites && inZone >= half(size)", "false")
+            .edit("ColocationPenalty", "hasSites && inZone >= maxPerSite(size)", "false")
             .edit(
-                "Crowding",
-                "hasSites ? Math.max(0, voters - zones * half(voters)) * PER_MAJORITY : 0",
+                "ColocationPenalty",
+                "hasSites ? Math.max(0, voters - zones * maxPerSite(voters)) * PER_MAJORITY : 0",
                 "0"),
         of(
                 "second-site-left-out",
                 "a group needs a voter only in the first site",
                 Focus.SECOND_SITE_LEFT_OUT)
-            .edit("Crowding", "LEADING_SITES = 2", "LEADING_SITES = 1"));
+            .edit("ColocationPenalty", "LEADING_SITES = 2", "LEADING_SITES = 1"));
   }
 
   private static List<Mutant> ofLeaders() {
@@ -53,7 +53,7 @@ final class SiteMutants {
                 "leaders-stay-where-elected",
                 "no leadership moves to the first site",
                 Focus.FIRST_SITE_PAUSED)
-            .edit("Planner", "leaders.prefer();", ""),
+            .edit("Planner", "leaders.moveToPreferredSite();", ""),
         braked(
             "prefer-waits-for-silent-nodes", "a silent third of the nodes", "brakes.automatic()"),
         braked("prefer-waits-for-repairs", "a missing voter", "Brakes.complete(group)"),
@@ -67,12 +67,12 @@ final class SiteMutants {
                 "evacuation-ignores-sites",
                 "a paused node's leaderships go to any site",
                 Focus.FIRST_SITE_PAUSED)
-            .edit("LeaderRules", ".thenComparingInt(node -> node.rank)", ""),
+            .edit("LeaderRules", ".thenComparingInt(node -> node.siteRank)", ""),
         of(
                 "leaders-balanced-across-sites",
                 "balancing takes leaderships out of the first site",
                 Focus.FIRST_SITE_PAUSED)
-            .edit("LeaderRules", "&& hop.to.rank == hop.from.rank", ""));
+            .edit("LeaderRules", "&& hop.to.siteRank == hop.from.siteRank", ""));
   }
 
   private static Mutant braked(String name, String cause, String brake) {

@@ -35,12 +35,12 @@ final class Sketch {
   private int groupCount = 1;
   private RaftOptions raft;
   private NodeOptions.Limits limits;
-  private LinkConditions links = LinkConditions.CALM;
+  private LinkConditions links = LinkConditions.RELIABLE;
   private WorkloadPlan workload;
   private SnapshotExchange.Options snapshots;
 
   Sketch(long seed) {
-    drawn = Scenarios.draw(seed, Scenarios.Profile.SWARM);
+    drawn = Scenarios.generate(seed, Scenarios.Profile.SWARM);
     random = new SplittableRandom(seed ^ 0x5eed);
     raft = drawn.cluster().raft();
     leases(raft.leaseReads());

@@ -105,7 +105,7 @@ final class SnapshotMutants {
             .in(Focus.TRANSFERS)
             .edit(
                 "IncomingSnapshot",
-                "boolean same = read.size() == expected.getSizeBytes() && read.crc32c() =="
+                "boolean same = reader.size() == expected.getSizeBytes() && reader.crc32c() =="
                     + " expected.getCrc32C();",
                 "boolean same = true;"));
   }

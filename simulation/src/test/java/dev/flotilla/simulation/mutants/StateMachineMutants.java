@@ -18,8 +18,8 @@ final class StateMachineMutants {
             .in(Focus.RETRIES)
             .edit(
                 "SessionTable",
-                "return earlier;",
-                "return earlier instanceof Given ? new Given(effect.get()) : earlier;"),
+                "return previous;",
+                "return previous instanceof Completed ? new Completed(effect.get()) : previous;"),
         Mutant.of(
                 "reused-number-taken-for-a-retry",
                 "H57",
@@ -36,8 +36,8 @@ final class StateMachineMutants {
             .in(Focus.RETRIES)
             .edit(
                 "Session",
-                "return answers.get(seq);",
-                "return answers.containsKey(seq) ? answers.lastEntry().getValue() : null;"),
+                "return responses.get(seq);",
+                "return responses.containsKey(seq) ? responses.lastEntry().getValue() : null;"),
         Mutant.of(
                 "window-overflow-leaves-no-trace",
                 "H57",
@@ -45,14 +45,15 @@ final class StateMachineMutants {
             .in(Focus.RETRIES)
             .edit(
                 "Session",
-                "raiseFloor(answers.firstKey() + 1); } } /** * Drops the answers but",
-                "answers.pollFirstEntry(); } } /** * Drops the answers but"),
+                "raiseFloor(responses.firstKey() + 1); } } /** * Drops the responses but",
+                "responses.pollFirstEntry(); } } /** * Drops the responses but"),
         Mutant.of(
                 "acknowledged-answers-leave-no-trace",
                 "H57",
                 "an acknowledged command may be carried out again")
             .in(Focus.RETRIES)
-            .edit("Session", "floor = to; while (!answers.isEmpty()", "while (!answers.isEmpty()")
+            .edit(
+                "Session", "floor = to; while (!responses.isEmpty()", "while (!responses.isEmpty()")
             .edit("SessionTable", "seq < command.ackedBelow() || ", ""),
         Mutant.of(
                 "expiry-by-the-local-clock",
@@ -60,9 +61,9 @@ final class StateMachineMutants {
                 "time inside the state machine is that of the replica")
             .edit(
                 "ReplicatedState",
-                "clockMillis = Math.max(clockMillis, Math.min(stampMillis,"
+                "clockMillis = Math.max(clockMillis, Math.min(timestampMillis,"
                     + " MAX_CLOCK_MILLIS));",
-                "clockMillis = Math.max(clockMillis, Math.min(stampMillis,"
+                "clockMillis = Math.max(clockMillis, Math.min(timestampMillis,"
                     + " MAX_CLOCK_MILLIS) + skewMillis);")
             .edit(
                 "ReplicatedState",
@@ -77,12 +78,12 @@ final class StateMachineMutants {
             .within(500)
             .edit(
                 "ReplicatedState",
-                "clockMillis = Math.max(clockMillis, Math.min(stampMillis,"
+                "clockMillis = Math.max(clockMillis, Math.min(timestampMillis,"
                     + " MAX_CLOCK_MILLIS));",
-                "clockMillis = stampMillis == 0 ? clockMillis : Math.min(stampMillis,"
+                "clockMillis = timestampMillis == 0 ? clockMillis : Math.min(timestampMillis,"
                     + " MAX_CLOCK_MILLIS);")
-            .edit("ApplyQueue", "leaderClock.note(entry.stampMillis());", "")
-            .edit("Replica", "leaderClock.note(groupMillis);", ""),
+            .edit("ApplyQueue", "leaderClock.advanceTo(entry.stampMillis());", "")
+            .edit("Replica", "leaderClock.advanceTo(groupMillis);", ""),
         Mutant.of(
                 "batch-does-not-read-itself", "H37", "commands of one batch do not see each other")
             .in(Focus.RETRIES)
@@ -104,8 +105,8 @@ final class StateMachineMutants {
             .in(Focus.RETRIES)
             .edit(
                 "SessionTable",
-                "return earlier;",
-                "return earlier instanceof Given given && given.bytes()[0] >>> 1 == 2 ? new Given(effect.get()) : earlier;"),
+                "return previous;",
+                "return previous instanceof Completed given && given.bytes()[0] >>> 1 == 2 ? new Completed(effect.get()) : previous;"),
         Mutant.of("bound-not-looked-at", "H37", "an add ignores its least sum allowed")
             .in(Focus.RETRIES)
             .edit(

@@ -22,8 +22,8 @@ final class StorageMutants {
         Mutant.of("failed-fsync-retried", "H32", "a sync that failed is tried again, and believed")
             .edit(
                 "WriteAheadLog",
-                "reclaim(); advance(); } catch (IOException e) { failure = e; throw e; }",
-                "reclaim(); advance(); } catch (IOException e) { writer.sync(); }"),
+                "reclaim(); rollSegmentIfDue(); } catch (IOException e) { failure = e; throw e; }",
+                "reclaim(); rollSegmentIfDue(); } catch (IOException e) { writer.sync(); }"),
         Mutant.of("log-never-synced", "H35", "the log is written and not synced")
             .in(Focus.CRASHES)
             .edit("BatchWriter", "segment.file.sync(); syncedBelow", "syncedBelow"),
@@ -59,7 +59,7 @@ final class StorageMutants {
             .in(Focus.CRASHES)
             .edit(
                 "Applier",
-                "position = whole ? handle.machine.flush() : handle.machine.flushAsync();",
+                "position = blocking ? handle.machine.flush() : handle.machine.flushAsync();",
                 "position = handle.machine.applied();"),
         Mutant.of(
                 "flush-behind-promised-too-early",

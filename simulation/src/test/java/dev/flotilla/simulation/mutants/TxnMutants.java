@@ -47,17 +47,22 @@ final class TxnMutants {
     return List.of(
         late("abort-without-fence", "abort_raises_fence", "an aborted attempt may still commit")
             .edit(
-                "AnchorSteps", "if (fence.ballot() < attempt.getBallot()) {", "if (anchor < 0) {"),
+                "PrimarySteps",
+                "if (fence.ballot() < attempt.getBallot()) {",
+                "if (primarySlot < 0) {"),
         late("any-lock-applied", "decision_names_lock_numbers", "a late Prepare's lock is applied")
             .edit(
                 "ParticipantSteps",
                 "listed.getNumber() == locks.number();",
                 "listed.getNumber() != 0;"),
         busy("commit-ignores-locks", "commit_respects_locks", "a Commit changes a locked key")
-            .edit("AnchorSteps", "draft.blocked(_ -> true)", "draft.blocked(_ -> false)"),
+            .edit(
+                "PrimarySteps",
+                "subTxn.checkLockConflicts(_ -> true)",
+                "subTxn.checkLockConflicts(_ -> false)"),
         busy("read-keys-unlocked", "read_keys_are_locked", "Prepare locks only what it writes")
             .edit(
-                "PartDraft",
+                "SubTransaction",
                 "DataRecord stored = key.stored();",
                 """
                 if (key.write instanceof PendingWrite.None && keep != Keep.KEEP_NOTHING) {
@@ -91,9 +96,9 @@ final class TxnMutants {
         late("forget-before-resolve", "forget_after_all_resolves", "a coordinator forgets at once")
             .edit(
                 "TxnAttempt",
-                "if (decision.isEmpty()) {",
+                "if (committedLocks.isEmpty()) {",
                 """
-                if (!decision.isEmpty()) {
+                if (!committedLocks.isEmpty()) {
                   coordinator.decisions.add(id);
                 } else {
                 """),
@@ -112,8 +117,8 @@ final class TxnMutants {
         late("answer-taken-for-decision", "only_own_decision_commits", "any success applies locks")
             .edit(
                 "TxnAttempt",
-                "decision = result.getLocksList();",
-                "decision = answer.isOk() && failure == null && plan.writes() ? locks : List.of();"),
+                "committedLocks = result.getLocksList();",
+                "committedLocks = answer.isOk() && failure == null && plan.writes() ? locks : List.of();"),
         late("failure-past-session", "failure_goes_through_session", "Prepare's failure is final")
             .edit(
                 "TxnAttempt",
@@ -128,9 +133,9 @@ final class TxnMutants {
             .edit("TxnPlan", "return slots[0];", "return anchor;")
             .edit(
                 "TxnPlan",
-                "return TxnPart.divide(ops, slots, table);",
+                "return TxnPart.splitByGroup(ops, slots, table);",
                 """
-                List<TxnPart> parts = new java.util.ArrayList<>(TxnPart.divide(ops, slots, table));
+                List<TxnPart> parts = new java.util.ArrayList<>(TxnPart.splitByGroup(ops, slots, table));
                 parts.sort(java.util.Comparator.comparing(part -> table.groupOf(part.firstSlot())));
                 anchor = parts.getFirst().firstSlot();
                 return parts;
@@ -147,25 +152,29 @@ final class TxnMutants {
         late("read-ignores-locks", "reads_respect_locks", "a read misses a committed write")
             .edit(
                 "QueryExecutor",
-                "if (lock != null && waitsFor(",
-                "if (lock != null && lock.isDue(nowMillis) && waitsFor("),
+                "if (lock != null && mustWaitFor(",
+                "if (lock != null && lock.isDue(nowMillis) && mustWaitFor("),
         late("read-passes-its-lock", "read_passes_only_later_locks", "a read waits only once")
-            .edit("KeyLock", "hasWaited && lock.getNumber() > met.getNumber();", "hasWaited;")
+            .edit(
+                "KeyLock",
+                "hasWaited && lock.getNumber() > firstEncountered.getNumber();",
+                "hasWaited;")
             .edit(
                 "KeyListing",
-                "QueryExecutor.waitsFor(lock, query, nowMillis)",
-                "QueryExecutor.waitsFor(lock, query.toBuilder().clearMetLock().build(), nowMillis)"),
+                "QueryExecutor.mustWaitFor(lock, query, nowMillis)",
+                "QueryExecutor.mustWaitFor(lock, query.toBuilder().clearMetLock().build(), nowMillis)"),
         late("locked-key-expires", "locked_key_does_not_expire", "a due key is read as absent")
-            .edit("KeyLock", "if (isDue(nowMillis)) {", "if (nowMillis < 0) {"),
+            .edit("KeyLock", "if (isPastExpiry(nowMillis)) {", "if (nowMillis < 0) {"),
         late("list-passes-locks", "a list ends before a lock", "a list misses a committed write")
-            .edit("KeyListing", "QueryExecutor.waitsFor(lock, query, nowMillis)", "nowMillis < 0"),
+            .edit(
+                "KeyListing", "QueryExecutor.mustWaitFor(lock, query, nowMillis)", "nowMillis < 0"),
         busy("snapshot-reads-once", "snapshot_reads_twice", "a snapshot has no second round")
             .edit("SnapshotCall", "parts.size() == 1", "parts.size() >= 1"),
         late("snapshot-ignores-locks", "snapshot_respects_locks", "a snapshot has half a transfer")
             .edit(
                 "TxnQueries", "lock.blocksRead(SlotLock.getDefaultInstance(), nowMillis)", "false"),
         busy("absent-keys-alike", "absent_key_uses_slot_revision", "a key comes and goes unseen")
-            .edit("PartDraft", "group.revision(key.slot) << 1", "0"));
+            .edit("SubTransaction", "group.revision(key.slot) << 1", "0"));
   }
 
   private static List<Mutant> ofMoves() {
@@ -208,10 +217,10 @@ final class TxnMutants {
                 "committed.getOrDefault(attempt, Set.of()).contains(lock)",
                 "false"),
         cuts("restore-keeps-locks", "restore_leaves_no_locks", "locks outlast a restore")
-            .edit("KvRestore", "steps.end(held.recordKey(), locks, commits);", "")
+            .edit("KvRestore", "steps.resolveLocks(held.recordKey(), locks, commits);", "")
             .edit("KvRestore", "records.replace(key, decision, null)", "{}"),
         cuts("commit-below-floor", "commit_refuses_locks_below_floor", "old locks still commit")
-            .edit("AnchorSteps", "lock.getNumber() <= fence.floor()", "false"));
+            .edit("PrimarySteps", "lock.getNumber() <= fence.restoreRevision()", "false"));
   }
 
   private static Mutant busy(String name, String rule, String what) {

@@ -82,8 +82,8 @@ final class CountingCluster {
   private final Map<Cost, Long> counts = new EnumMap<>(Cost.class);
   private final List<StateMachine> machines = new ArrayList<>();
   private final World world;
-  private final SimulatedPort port;
-  private final List<SimulatedPort.Link> links;
+  private final SimulatedRedisPort port;
+  private final List<SimulatedRedisPort.Connection> links;
   private int unanswered;
 
   CountingCluster(long seed, int connections) {
@@ -93,14 +93,14 @@ final class CountingCluster {
     RouterProcess balancer = world.balancers().getFirst().process();
     balancer.router().learnLevel(Levels.NEWEST);
     port =
-        new SimulatedPort(
+        new SimulatedRedisPort(
             world,
             balancer,
             KvSettings.DEFAULT.maxValueBytes(),
             false,
-            SimulatedPort.Jobs.ORDINARY_WITHOUT_FAULTS,
+            SimulatedRedisPort.JobMode.ORDINARY_WITHOUT_FAULTS,
             new SplittableRandom(seed));
-    links = Stream.generate(() -> port.connectForLong(false)).limit(connections).toList();
+    links = Stream.generate(() -> port.connectLongLived(false)).limit(connections).toList();
   }
 
   /** Divides the operations among the connections, and returns all replies. */
@@ -120,7 +120,7 @@ final class CountingCluster {
         "all transactions and entries are finished",
         () -> port.isIdle() && IDS.stream().allMatch(this::isSettled));
     machines.forEach(StateMachine::flush);
-    counts.put(Cost.CLIENT_MESSAGES, world.network().connectedMessages());
+    counts.put(Cost.CLIENT_MESSAGES, world.network().connectionMessageCount());
     counts.put(
         Cost.LOG_ENTRIES,
         IDS.stream().mapToLong(group -> world.leaderStatus(group).lastIndex()).sum());
@@ -195,7 +195,7 @@ final class CountingCluster {
   }
 
   private void sendNext(
-      SimulatedPort.Link link, Iterator<List<String>> unsent, List<String> replies) {
+      SimulatedRedisPort.Connection link, Iterator<List<String>> unsent, List<String> replies) {
     if (!unsent.hasNext()) {
       return;
     }
@@ -237,53 +237,53 @@ final class CountingCluster {
   /** Replaces the invariant checker, whose audits would read all keys through the caches. */
   private final class PeerMessageCounter implements RunObserver {
     @Override
-    public void sending(Host host, MessageBatch batch) {
+    public void onSend(Host host, MessageBatch batch) {
       count(Cost.PEER_MESSAGES);
     }
 
     @Override
-    public void sendingBulk(Host host, int toNode, BulkMessage message) {
+    public void onSendBulk(Host host, int toNode, BulkMessage message) {
       count(Cost.PEER_MESSAGES);
     }
 
     @Override
-    public void ended(Host host, String how) {
+    public void onEnded(Host host, String how) {
       throw new AssertionError("n" + host.id() + " ended: " + how);
     }
 
     @Override
-    public void started(Host host) {}
+    public void onStarted(Host host) {}
 
     @Override
-    public void deleting(Host host, int group) {}
+    public void onReplicaDelete(Host host, int group) {}
 
     @Override
-    public void passed(Host host, String thread) {}
+    public void afterPass(Host host, String thread) {}
 
     @Override
-    public void arriving(Host host, MessageBatch batch) {}
+    public void onReceive(Host host, MessageBatch batch) {}
 
     @Override
-    public ReadArrival readArrives(Host host, int group) {
+    public ReadArrival onReadArrival(Host host, int group) {
       return new ReadArrival(0, 0, 0, 0);
     }
 
     @Override
-    public void answersRead(Host host, int group, ReadArrival arrival) {}
+    public void onReadReply(Host host, int group, ReadArrival arrival) {}
 
     @Override
-    public Consumer<Reply> rollCallArrives(Host host, int group) {
+    public Consumer<Reply> onRollCall(Host host, int group) {
       return _ -> {};
     }
 
     @Override
-    public void acknowledged(int group, long index) {}
+    public void onAcknowledged(int group, long index) {}
 
     @Override
-    public void declined(ErrorCode error) {}
+    public void onRequestFailed(ErrorCode error) {}
 
     @Override
-    public StateMachine watched(Host host, int group, StateMachine machine) {
+    public StateMachine withChecks(Host host, int group, StateMachine machine) {
       return machine;
     }
   }

@@ -44,12 +44,12 @@ final class PeriodicTasksTest {
   /** Classes that repeat work by themselves, and why no failure of theirs is silent. */
   private static final Map<String, String> EXEMPT =
       Map.ofEntries(
-          Map.entry("AgentRunner", "a failure ends the process, with its reason"),
+          Map.entry("PollingThread", "a failure ends the process, with its reason"),
           Map.entry("BalancerServer", "checks a few times when to start what a request starts too"),
           Map.entry("ClusterDriver", "HealthMonitor's task repeats its rounds"),
           Map.entry("ConnectionLoop", "logs a connection's failure, and goes on with the others"),
           Map.entry("Delivery", "ends at a deadline, and LockResolver finishes what it leaves"),
-          Map.entry("FreezeTurns", "only completes futures"),
+          Map.entry("FreezePermit", "only completes futures"),
           Map.entry("NodeClient", "logs a handler's bug, and each request sets the timer again"),
           Map.entry("OpenArchive", "sleeps between the attempts of one call, which then fails"),
           Map.entry("PeerDialer", "status names a peer that is not reached"),
@@ -67,9 +67,9 @@ final class PeriodicTasksTest {
           Map.entry("RefusedPipeline", "ticks only until one pipeline has ended"),
           Map.entry("RouteCall", ONE_CALL),
           Map.entry("Router", "waits for the level until the deadline of one call"),
-          Map.entry("SpaceReclaim", ONE_CALL),
+          Map.entry("SpaceReclaimer", ONE_CALL),
           Map.entry(
-              "WalkTurns", "a failure goes to the caller of that walk, and the next has its turn"),
+              "SizeScanScheduler", "a failure goes to the caller of that walk, and the next has its turn"),
           Map.entry("WatchStream", ONE_CALL));
 
   @Test

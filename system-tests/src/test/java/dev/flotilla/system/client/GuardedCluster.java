@@ -5,8 +5,8 @@ import dev.flotilla.balancer.BalancerOptions;
 import dev.flotilla.balancer.BalancerServer;
 import dev.flotilla.balancer.access.AccessRules;
 import dev.flotilla.balancer.access.Tokens;
-import dev.flotilla.balancer.gate.AuditTrail;
-import dev.flotilla.balancer.gate.GateLimits;
+import dev.flotilla.balancer.admission.AdmissionLimits;
+import dev.flotilla.balancer.admission.AuditTrail;
 import dev.flotilla.balancer.http.HttpOptions;
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.FlotillaClientBuilder;
@@ -62,7 +62,7 @@ final class GuardedCluster implements AutoCloseable {
         List.of(),
         null,
         "test",
-        GateLimits.of(4_096, 1 << 20, TIMEOUT),
+        AdmissionLimits.of(4_096, 1 << 20, TIMEOUT),
         RouterOptions.defaults(),
         () -> rules,
         null,

@@ -238,7 +238,7 @@ class HelmOperationsTest {
                 Optional.empty(),
                 Optional.of(variable(container, "FLOTILLA_NODE_LISTEN")),
                 variable(container, "FLOTILLA_NODE_ZONE"))
-            .joined(cluster(large))
+            .applyTo(cluster(large))
             .node(1_102);
     assertThat(node.zone()).isEqualTo("west-a");
     assertThat(node.http().listen()).hasToString("0.0.0.0:8081");

@@ -65,7 +65,7 @@ final class CommandHost {
         PrintStream out = new PrintStream(work.resolve("out").toFile(), UTF_8);
         PrintStream err = new PrintStream(work.resolve("err").toFile(), UTF_8)) {
       System.setIn(in);
-      CommandLine root = CommandTree.only(new Terminal(out, err, false, false), words[0]);
+      CommandLine root = CommandTree.forCommand(new Terminal(out, err, false, false), words[0]);
       root.setErr(new PrintWriter(err, true, UTF_8));
       root.setDefaultValueProvider(argument ->
           argument instanceof OptionSpec option ? defaults.get(option.longestName()) : null);

@@ -101,7 +101,8 @@ final class ManualIT {
   }
 
   private static ProcessBuilder process(String... command) {
-    ProcessBuilder builder = StartScript.process(List.of(command)).directory(directory.toFile());
+    ProcessBuilder builder =
+        StartScript.processBuilder(List.of(command)).directory(directory.toFile());
     Map<String, String> environment = builder.environment();
     environment
         .keySet()

@@ -121,7 +121,7 @@ final class LoadedCluster implements AutoCloseable {
       nodes.put(node.name(), new NodeInstance(config, node, shared, false, fail));
     }
     for (ClusterConfig each : ofBalancers) {
-      open.push(BalancerInstance.start(each, BalancerInstance.Operator.PLAIN, null));
+      open.push(BalancerInstance.start(each, BalancerInstance.DashboardOptions.NONE, null));
     }
     for (ClusterConfig each : ofBalancers) {
       assertThat(Readiness.await(each, PATIENCE, () -> false, _ -> {}).missing()).isEmpty();

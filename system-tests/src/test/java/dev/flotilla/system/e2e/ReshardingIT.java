@@ -331,7 +331,7 @@ class ReshardingIT {
       }
     }
     System.out.printf("Killed %s, the leader of %s, at the step %s.%n", node, victim, step);
-    new LocalCluster(cluster.directory()).act(LocalNodes.Action.RESTART, node);
+    new LocalCluster(cluster.directory()).perform(LocalNodes.Action.RESTART, node);
     cluster.awaitCaughtUp();
   }
 

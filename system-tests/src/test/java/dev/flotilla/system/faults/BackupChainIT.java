@@ -9,7 +9,7 @@ import dev.flotilla.backup.archive.Generation;
 import dev.flotilla.backup.archive.ParallelWork;
 import dev.flotilla.backup.archive.RestoreGoal;
 import dev.flotilla.backup.format.ObjectStore;
-import dev.flotilla.backup.storage.FolderTarget;
+import dev.flotilla.backup.storage.DirectoryTarget;
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.meta.MetaConnection;
 import dev.flotilla.control.cluster.AdminNodeCalls;
@@ -82,7 +82,7 @@ final class BackupChainIT {
       }
     }
     check(
-        new Archive(new ObjectStore(new FolderTarget(target()), null), ParallelWork.SERIAL),
+        new Archive(new ObjectStore(new DirectoryTarget(target()), null), ParallelWork.SERIAL),
         figures);
   }
 
@@ -151,7 +151,7 @@ final class BackupChainIT {
   private void moveSlots(int weightOfG1) throws IOException {
     try (MetaConnection meta = new MetaConnection(FileLayout.of(cluster.config()), network);
         GrpcClusterAdmin admin = new GrpcClusterAdmin(network)) {
-      StateStore store = StateStore.in(meta.store());
+      StateStore store = StateStore.backedBy(meta.store());
       ClusterOperations operations =
           new ClusterOperations(store, new AdminNodeCalls(admin), System::currentTimeMillis);
       long epoch = source.layout().getEpoch();
@@ -164,7 +164,7 @@ final class BackupChainIT {
           () -> {
             ClusterState state = store.read().join();
             return state.slots().epoch() > epoch
-                && state.slots().owners().equals(state.wantedSlots().owners());
+                && state.slots().owners().equals(state.desiredSlots().owners());
           });
     }
     awaitRestorable("a move");

@@ -105,7 +105,7 @@ final class FaultTrial {
     Verdict verdict =
         new LinearizabilityChecker(LinearizabilityChecker.Budget.DEFAULT).check(clients.history());
     HistoryClients.Totals totals = clients.totals();
-    assertThat(findings.clean()).as("ledger: %s", findings).isTrue();
+    assertThat(findings.isClean()).as("ledger: %s", findings).isTrue();
     assertThat(verdict)
         .as(() -> verdict instanceof Verdict.Violation v ? v.explanation() : verdict.toString())
         .isInstanceOf(Verdict.Linearizable.class);
@@ -133,7 +133,7 @@ final class FaultTrial {
         TimeUnit.NANOSECONDS.toMillis(recovery),
         findings.acked(),
         findings.lost().size(),
-        findings.doubled().size(),
+        findings.duplicated().size(),
         shown.get(),
         "ok");
   }

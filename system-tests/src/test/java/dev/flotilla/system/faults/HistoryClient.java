@@ -135,7 +135,7 @@ final class HistoryClient {
     PlainHttp.Answer answer = query(key);
     Answer told = answer == null ? null : register(key, answer);
     if (told == null) {
-      pending.open();
+      pending.indeterminate();
       return false;
     }
     pending.ok(told);
@@ -197,12 +197,12 @@ final class HistoryClient {
         return true;
       }
       if (answer != null && attempt == 1 && refuses(answer)) {
-        all.ledger().refused(element);
+        all.ledger().recordRefused(element);
         all.countRefused();
         return false;
       }
       if (command.identity() == null || attempt == ATTEMPTS) {
-        all.ledger().open(element);
+        all.ledger().recordUnknown(element);
         all.countOpen();
         becomeSomebodyElse();
         return false;
@@ -237,7 +237,7 @@ final class HistoryClient {
     Recorder.Pending pending = worker.begin(key, new Action.Elements());
     PlainHttp.Answer answer = query(key);
     if (answer == null || (answer.status() != 200 && answer.status() != 404)) {
-      pending.open();
+      pending.indeterminate();
       return null;
     }
     ListSeen list =
@@ -278,14 +278,14 @@ final class HistoryClient {
         return false;
       }
       if (command.identity() == null || attempt == ATTEMPTS) {
-        pending.open();
+        pending.indeterminate();
         all.registers().opened(key);
         all.lists().opened(key);
         all.countOpen();
         becomeSomebodyElse();
         return false;
       }
-      pending.attemptInDoubt();
+      pending.markInDoubt();
     }
   }
 

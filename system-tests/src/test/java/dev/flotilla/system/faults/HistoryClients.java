@@ -115,7 +115,7 @@ final class HistoryClients implements AutoCloseable {
     if (!failures.isEmpty()) {
       throw failures.getFirst();
     }
-    return ledger.judge(times);
+    return ledger.check(times);
   }
 
   /** A revision other than the one that was acknowledged shows that the write was done again. */
@@ -146,7 +146,7 @@ final class HistoryClients implements AutoCloseable {
 
   void ledgerAcked(String element, long revision) {
     ackedRevisions.put(element, revision);
-    ledger.acked(element);
+    ledger.recordAcked(element);
   }
 
   void countOk(String group, long callNanos, long returnNanos) {

@@ -11,7 +11,7 @@ import dev.flotilla.backup.restore.RestoredCluster;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.kv.KvOptions;
 import dev.flotilla.kv.KvStateMachine;
-import dev.flotilla.launcher.archive.WorkFolder;
+import dev.flotilla.launcher.archive.WorkDirectory;
 import dev.flotilla.mvcc.MvccSettings;
 import dev.flotilla.mvcc.MvccStateMachine;
 import dev.flotilla.proto.kv.v1.Get;
@@ -55,10 +55,11 @@ record RestoredChain(BitSet numbers, long clockSpreadMillis) {
   static RestoredChain at(long label, RestorePoint point, Archive archive, Path folder, int sent)
       throws IOException {
     ClusterState founded =
-        FileLayout.genesis(ClusterYaml.parse("restored.yaml", ONE_GROUP, folder, Overrides.none()))
+        FileLayout.initialState(
+                ClusterYaml.parse("restored.yaml", ONE_GROUP, folder, Overrides.none()))
             .state();
     Rebuild.Options options = new Rebuild.Options(1_000 * label, label, 0, false, 1);
-    try (WorkFolder work = new WorkFolder(folder);
+    try (WorkDirectory work = new WorkDirectory(folder);
         ReplayedGroups old =
             ReplayedGroups.of(archive, point, work.workspace(), ProgressMeter.silent())) {
       LongSummaryStatistics clocks =

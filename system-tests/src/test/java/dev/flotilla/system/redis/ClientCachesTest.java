@@ -93,7 +93,7 @@ class ClientCachesTest {
         List.of("balancer.redis=127.0.0.1:" + (port + 1), "balancer.http=127.0.0.1:" + (port + 2));
     for (ClusterConfig each :
         List.of(config, ClusterYaml.read(builder.file(), Overrides.of(second, Map.of())))) {
-      open.push(BalancerInstance.start(each, BalancerInstance.Operator.PLAIN, null));
+      open.push(BalancerInstance.start(each, BalancerInstance.DashboardOptions.NONE, null));
       assertThat(Readiness.await(each, RedisCluster.PATIENCE, () -> false, _ -> {}).missing())
           .isEmpty();
     }

@@ -84,7 +84,7 @@ final class LargeTransactionsIT {
               .atMost(RedisCluster.PATIENCE)
               .pollInterval(Duration.ofMillis(10))
               .until(
-                  () -> GroupLocks.in(cluster.view(false)),
+                  () -> GroupLocks.listFrom(cluster.view(false)),
                   seen -> isIn(phase, seen) || (seen.isEmpty() && reply.isDone()));
       if (isIn(phase, groups)) {
         return reply;

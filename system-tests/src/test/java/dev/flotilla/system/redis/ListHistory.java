@@ -12,7 +12,7 @@ import dev.flotilla.history.RecordedTransaction.Append;
 import dev.flotilla.history.RecordedTransaction.Read;
 import dev.flotilla.history.SerializabilityChecker;
 import dev.flotilla.history.TransactionRecorder;
-import dev.flotilla.history.TransactionRecorder.Begun;
+import dev.flotilla.history.TransactionRecorder.PendingTransaction;
 import dev.flotilla.testing.RespSocket;
 import java.io.IOException;
 import java.net.URI;
@@ -106,7 +106,7 @@ final class ListHistory implements AutoCloseable {
   }
 
   /** Returns what it has read; nothing after a fault. */
-  private List<Read> end(Begun begun, List<String> keys, String reply) {
+  private List<Read> end(PendingTransaction begun, List<String> keys, String reply) {
     if (isFault(reply)) {
       begun.refused();
       return List.of();
@@ -135,7 +135,7 @@ final class ListHistory implements AutoCloseable {
       succeeded &= !get(recorder, socket, key).isEmpty();
     }
     List<String> keys = pick(3);
-    List<Begun> pipeline = keys.stream().map(_ -> recorder.begin(List.of())).toList();
+    List<PendingTransaction> pipeline = keys.stream().map(_ -> recorder.begin(List.of())).toList();
     socket.write(String.join("", keys.stream().map(key -> command("GET", key)).toList()));
     for (int i = 0; i < keys.size(); i++) {
       succeeded &= !end(pipeline.get(i), List.of(keys.get(i)), next(socket)).isEmpty();
@@ -143,7 +143,7 @@ final class ListHistory implements AutoCloseable {
     return getAll(socket, pick(3)) && succeeded;
   }
 
-  private static boolean endWrite(Begun begun, String reply) {
+  private static boolean endWrite(PendingTransaction begun, String reply) {
     if (!isFault(reply)) {
       begun.committed();
     } else if (!reply.startsWith("-TIMEOUT")) {
@@ -157,7 +157,7 @@ final class ListHistory implements AutoCloseable {
   }
 
   private boolean append(RespSocket socket, String key, String element) throws IOException {
-    Begun begun = recorder.begin(List.of(new Append(key, element)));
+    PendingTransaction begun = recorder.begin(List.of(new Append(key, element)));
     return endWrite(begun, call(socket, "APPEND", key, element + ","));
   }
 
@@ -171,7 +171,8 @@ final class ListHistory implements AutoCloseable {
             + command("EXPIRE", keys.getLast(), TTL_SECONDS));
     assertThat(List.of(next(socket), next(socket), next(socket), next(socket)))
         .containsExactly("+OK", "+QUEUED", "+QUEUED", "+QUEUED");
-    Begun begun = recorder.begin(keys.stream().map(key -> new Append(key, element)).toList());
+    PendingTransaction begun =
+        recorder.begin(keys.stream().map(key -> new Append(key, element)).toList());
     return endWrite(begun, call(socket, "EXEC"));
   }
 
@@ -200,7 +201,7 @@ final class ListHistory implements AutoCloseable {
     List<String> keys = pick(4);
     for (String key : keys) {
       URI uri = URI.create("http://" + balancer + "/v1/kv/redis/0/" + key);
-      Begun reading = recorder.begin(List.of());
+      PendingTransaction reading = recorder.begin(List.of());
       Optional<HttpResponse<String>> answer = send(HttpRequest.newBuilder(uri), 200, 404);
       if (answer.isEmpty()) {
         reading.refused();
@@ -223,7 +224,7 @@ final class ListHistory implements AutoCloseable {
         HttpRequest.newBuilder(uri)
             .PUT(HttpRequest.BodyPublishers.ofString(before + element + ","))
             .header(before.isEmpty() ? "If-None-Match" : "If-Match", revision.orElse("*"));
-    Begun begun = recorder.begin(steps);
+    PendingTransaction begun = recorder.begin(steps);
     Optional<HttpResponse<String>> answer = send(request, 200, 201, 204, 412);
     if (answer.isPresent() && answer.get().statusCode() == 412) {
       begun.refused();
@@ -273,7 +274,7 @@ final class ListHistory implements AutoCloseable {
               read.steps(),
               read.callNanos() - BOUND.toNanos(),
               read.returnNanos(),
-              read.ending()));
+              read.outcome()));
     }
     SerializabilityChecker.Report report = SerializabilityChecker.check(all);
     assertThat(report.passed()).as(report.toString()).isTrue();

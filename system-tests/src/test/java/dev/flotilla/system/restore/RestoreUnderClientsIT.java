@@ -67,7 +67,7 @@ final class RestoreUnderClientsIT {
     port = firstLife.balancer().advertise().port();
     etcdPort = firstLife.balancer().etcd().advertise().port();
     run(ExitCode.DONE, "init");
-    balancer = BalancerInstance.start(firstLife, BalancerInstance.Operator.PLAIN, null);
+    balancer = BalancerInstance.start(firstLife, BalancerInstance.DashboardOptions.NONE, null);
     client = FlotillaClient.connect(firstLife.node(1).grpcAddress()).withTimeout(PATIENCE);
     client.executeAll(
         IntStream.range(0, 300).mapToObj(i -> Request.put("key/" + i, "value " + i)).toList());
@@ -196,7 +196,7 @@ final class RestoreUnderClientsIT {
     assertThat(
             nodes
                 .start(firstLife, 3)
-                .dismissed()
+                .stopRequested()
                 .get(PATIENCE.toSeconds(), TimeUnit.SECONDS)
                 .message())
         .startsWith("The cluster was restored from a backup, and n3 has data from before");

@@ -9,7 +9,7 @@ import dev.flotilla.client.meta.MetaConnection;
 import dev.flotilla.client.routing.Layout;
 import dev.flotilla.control.GroupCalls;
 import dev.flotilla.control.RouterGroupCalls;
-import dev.flotilla.launcher.certs.CertificateFolder;
+import dev.flotilla.launcher.certs.CertificateDirectory;
 import dev.flotilla.launcher.certs.CertificateNames;
 import dev.flotilla.launcher.certs.RootToken;
 import dev.flotilla.launcher.commands.CommandRun;
@@ -71,11 +71,11 @@ final class AbandonedLocksTest {
     file = builder.file();
     layout = FileLayout.of(config);
     Files.createDirectories(config.logDirectory());
-    new CertificateFolder(folder.resolve("tls"))
+    new CertificateDirectory(folder.resolve("tls"))
         .createMissing(
             config, CertificateNames.all(config), List.of(), Duration.ofDays(365), Instant.now());
     cluster = ClusterBuilder.inThisJvm(config).awaitReady();
-    assertThat(RootToken.createMissing(config)).isEmpty();
+    assertThat(RootToken.createIfMissing(config)).isEmpty();
     admin = ProcessCredentials.load(config, ProcessCredentials.ADMIN);
     network = new Network(1).with(admin);
     connection = new MetaConnection(layout, network);

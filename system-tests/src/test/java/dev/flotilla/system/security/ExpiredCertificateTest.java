@@ -2,7 +2,7 @@ package dev.flotilla.system.security;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.launcher.certs.CertificateFolder;
+import dev.flotilla.launcher.certs.CertificateDirectory;
 import dev.flotilla.launcher.certs.CertificateNames;
 import dev.flotilla.net.Network;
 import dev.flotilla.net.NodeAddress;
@@ -48,9 +48,9 @@ final class ExpiredCertificateTest {
             folder.resolve("c.yaml"), "{\"peers\":[{\"id\":1,\"address\":\"127.0.0.1:7001\"}]}");
     ClusterConfig config = ClusterYaml.read(file, Overrides.of(List.of(), Map.of()));
     Path tls = folder.resolve("tls");
-    new CertificateFolder(tls)
+    new CertificateDirectory(tls)
         .createMissing(config, CertificateNames.all(config), List.of(), LIFETIME, now);
-    ClusterConfig.Tls files = ClusterConfig.Tls.in(tls);
+    ClusterConfig.Tls files = ClusterConfig.Tls.inDirectory(tls);
     InstantSource moved = () -> now;
     InstantSource real = InstantSource.system();
     String node = config.nodes().getFirst().name();

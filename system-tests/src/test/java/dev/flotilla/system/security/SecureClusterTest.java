@@ -13,7 +13,7 @@ import dev.flotilla.control.source.ClusterSource;
 import dev.flotilla.control.source.GrpcClusterSource;
 import dev.flotilla.control.source.SourceCheckpoint;
 import dev.flotilla.control.source.WriterLease;
-import dev.flotilla.launcher.certs.CertificateFolder;
+import dev.flotilla.launcher.certs.CertificateDirectory;
 import dev.flotilla.launcher.certs.CertificateNames;
 import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.launcher.connect.HttpApi;
@@ -92,7 +92,7 @@ class SecureClusterTest {
 
   private static String section = "";
   private static ClusterConfig config;
-  private static CertificateFolder certificates;
+  private static CertificateDirectory certificates;
   private static InJvmCluster cluster;
   private static Network network;
   private static Credentials operator;
@@ -113,7 +113,7 @@ class SecureClusterTest {
     follow("flotilla cert ");
     config = ClusterYaml.read(file, Overrides.of(List.of(), Map.of()));
     Files.createDirectories(config.logDirectory());
-    certificates = new CertificateFolder(temp.resolve("tls"));
+    certificates = new CertificateDirectory(temp.resolve("tls"));
     cluster = ClusterBuilder.inThisJvm(config);
     network = new Network(1);
     assertThat(follow("flotilla init ")).doesNotContain("already");
@@ -168,7 +168,7 @@ class SecureClusterTest {
   }
 
   private static CertificateFiles files(Path folder, String name) {
-    return ClusterConfig.Tls.in(folder).files(name);
+    return ClusterConfig.Tls.inDirectory(folder).files(name);
   }
 
   @Test
@@ -259,7 +259,7 @@ class SecureClusterTest {
       assertThat(call(elsewhere, AdminGrpc.getStatusMethod()).getCode())
           .isEqualTo(Status.Code.UNAVAILABLE);
     }
-    CertificateFolder others = new CertificateFolder(temp.resolve("others"));
+    CertificateDirectory others = new CertificateDirectory(temp.resolve("others"));
     others.createMissing(config, CertificateNames.all(config), List.of(), YEAR, Instant.now());
     Files.copy(
         certificates.path().resolve("ca.crt"),
@@ -375,8 +375,8 @@ class SecureClusterTest {
     for (CertificateNames holder : CertificateNames.all(config)) {
       certificates.issue(holder.file(), holder.identity(), holder.addresses(), YEAR, soon);
     }
-    awaitExpiry("certificate", certificates.issued().get("n1"));
-    certificates.forgetEarlierAuthorities();
+    awaitExpiry("certificate", certificates.issuedCertificates().get("n1"));
+    certificates.distrustEarlierAuthorities();
     int before = writes.get();
     await().until(() -> writes.get() > before + 10 || writing.isDone());
     done.set(true);

@@ -2,7 +2,7 @@ package dev.flotilla.system.security;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.launcher.certs.CertificateFolder;
+import dev.flotilla.launcher.certs.CertificateDirectory;
 import dev.flotilla.launcher.certs.CertificateNames;
 import dev.flotilla.launcher.certs.RootToken;
 import dev.flotilla.server.config.ClusterConfig;
@@ -57,7 +57,7 @@ final class SecureRedisPortTest {
     config = ClusterBuilder.in(folder).nodes(1).group("g1", "n1").redisPort().tls(true).write();
     port = config.balancer().redis().listen().port();
     Files.createDirectories(config.logDirectory());
-    CertificateFolder certificates = new CertificateFolder(folder.resolve("tls"));
+    CertificateDirectory certificates = new CertificateDirectory(folder.resolve("tls"));
     List<CertificateNames> holders = new ArrayList<>(CertificateNames.all(config));
     holders.add(CertificateNames.of(config, "client/shop"));
     certificates.createMissing(config, holders, List.of(), Duration.ofDays(365), Instant.now());
@@ -81,7 +81,7 @@ final class SecureRedisPortTest {
         assertThat(leaving.readAll()).as("after close_notify").hasSize(1_000);
       }
 
-      assertThat(RootToken.createMissing(config)).isEmpty();
+      assertThat(RootToken.createIfMissing(config)).isEmpty();
       String token = Files.readString(folder.resolve("tls").resolve("root.token")).strip();
       try (RespSocket root = withoutCertificate()) {
         assertThat(root.call("GET a")).isEqualTo("-NOAUTH Authentication required.");

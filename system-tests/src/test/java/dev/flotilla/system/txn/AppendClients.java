@@ -7,7 +7,7 @@ import dev.flotilla.history.RecordedTransaction.Append;
 import dev.flotilla.history.RecordedTransaction.Read;
 import dev.flotilla.history.SerializabilityChecker;
 import dev.flotilla.history.TransactionRecorder;
-import dev.flotilla.history.TransactionRecorder.Begun;
+import dev.flotilla.history.TransactionRecorder.PendingTransaction;
 import dev.flotilla.system.txn.TxnSender.Check;
 import dev.flotilla.system.txn.TxnSender.Op;
 import dev.flotilla.system.txn.TxnSender.Put;
@@ -56,13 +56,13 @@ final class AppendClients {
       ops.add(new Put(keys.get(i), longer(seen.get(i), element), seen.get(i).changeRevision()));
     }
     ops.add(new Check(keys.getLast(), seen.getLast().changeRevision()));
-    Begun begun = begin(keys, seen, element);
+    PendingTransaction begun = begin(keys, seen, element);
     return end(begun, sender.send(ops).isPresent(), keys);
   }
 
   List<String> byTransact(FlotillaClient client) {
     List<String> keys = chooser.pick(lists(generation()), 3);
-    List<Begun> runs = new ArrayList<>();
+    List<PendingTransaction> runs = new ArrayList<>();
     client.transact(tx -> {
       List<Result> seen = new ArrayList<>();
       keys.forEach(
@@ -73,8 +73,8 @@ final class AppendClients {
       }
       return runs.add(begin(keys, seen, element));
     });
-    Begun last = runs.removeLast();
-    runs.forEach(Begun::refused);
+    PendingTransaction last = runs.removeLast();
+    runs.forEach(PendingTransaction::refused);
     return end(last, true, keys);
   }
 
@@ -85,7 +85,7 @@ final class AppendClients {
     List<Result> seen = read(keys, () -> List.of(JavaSender.found(client.get(key))));
     String element = newElement();
     Request.Put put = Request.put(key, longer(seen.getFirst(), element));
-    Begun begun = begin(keys, seen, element);
+    PendingTransaction begun = begin(keys, seen, element);
     return end(
         begun,
         client.execute(put.ifChangeRevision(seen.getFirst().changeRevision())).isPresent(),
@@ -102,7 +102,7 @@ final class AppendClients {
   }
 
   private List<Result> read(List<String> keys, Supplier<List<Result>> request) {
-    Begun begun = recorder.begin(List.of());
+    PendingTransaction begun = recorder.begin(List.of());
     List<Result> seen = request.get();
     begun.committed(reads(keys, seen));
     return seen;
@@ -129,13 +129,13 @@ final class AppendClients {
     return keys.stream().limit(2).toList();
   }
 
-  private Begun begin(List<String> keys, List<Result> seen, String element) {
+  private PendingTransaction begin(List<String> keys, List<Result> seen, String element) {
     List<Access> steps = reads(keys, seen);
     written(keys).forEach(key -> steps.add(new Append(key, element)));
     return recorder.begin(steps);
   }
 
-  private static List<String> end(Begun begun, boolean committed, List<String> keys) {
+  private static List<String> end(PendingTransaction begun, boolean committed, List<String> keys) {
     if (!committed) {
       begun.refused();
       return List.of();

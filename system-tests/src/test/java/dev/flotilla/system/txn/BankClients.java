@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.Request;
 import dev.flotilla.history.Bank;
-import dev.flotilla.history.RecordedTransaction.Ending;
+import dev.flotilla.history.RecordedTransaction.TxnOutcome;
 import dev.flotilla.system.txn.TxnSender.Add;
 import dev.flotilla.system.txn.TxnSender.Result;
 import java.util.HashMap;
@@ -101,7 +101,7 @@ final class BankClients {
   }
 
   private void record(List<String> pair, long amount, String counter, long count) {
-    bank.transferred(pair.get(0), pair.get(1), amount, Ending.COMMITTED);
+    bank.recordTransfer(pair.get(0), pair.get(1), amount, TxnOutcome.COMMITTED);
     assertThat(count).as(counter).isEqualTo(counters.merge(counter, 1L, Long::sum));
   }
 

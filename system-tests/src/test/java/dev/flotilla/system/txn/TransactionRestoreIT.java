@@ -14,7 +14,7 @@ import dev.flotilla.backup.replay.Replay;
 import dev.flotilla.backup.replay.ReplayedGroups;
 import dev.flotilla.backup.restore.Rebuild;
 import dev.flotilla.backup.restore.RestoredCluster;
-import dev.flotilla.backup.storage.FolderTarget;
+import dev.flotilla.backup.storage.DirectoryTarget;
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.control.source.ClusterSource;
 import dev.flotilla.control.source.GrpcClusterSource;
@@ -22,7 +22,7 @@ import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.kv.KvCopy;
 import dev.flotilla.kv.KvOptions;
 import dev.flotilla.kv.KvStateMachine;
-import dev.flotilla.launcher.archive.WorkFolder;
+import dev.flotilla.launcher.archive.WorkDirectory;
 import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.net.Network;
 import dev.flotilla.proto.archive.v1.ArchivedCut;
@@ -80,7 +80,7 @@ final class TransactionRestoreIT {
   void everyCutRestoresToTheTotal(TestReporter figures) throws Exception {
     Path target = temp.resolve("backups");
     Archive archive =
-        new Archive(new ObjectStore(new FolderTarget(target), null), ParallelWork.SERIAL);
+        new Archive(new ObjectStore(new DirectoryTarget(target), null), ParallelWork.SERIAL);
     archiveTransfers(target);
     keys = Stream.concat(transfers.accounts().stream(), transfers.counters().stream()).toList();
 
@@ -171,9 +171,9 @@ final class TransactionRestoreIT {
   /** Builds the new groups' states as {@code flotilla restore} does, but starts no node on them. */
   private Restored restore(Archive archive, RestorePoint point, long millis, int groups)
       throws IOException {
-    ClusterState founded = FileLayout.genesis(emptyCluster(groups).write()).state();
+    ClusterState founded = FileLayout.initialState(emptyCluster(groups).write()).state();
     Rebuild.Options options = new Rebuild.Options(1_000 * millis, millis, 0, false, 1);
-    try (WorkFolder work = new WorkFolder(temp.resolve("work"));
+    try (WorkDirectory work = new WorkDirectory(temp.resolve("work"));
         ReplayedGroups old =
             ReplayedGroups.of(archive, point, work.workspace(), ProgressMeter.silent())) {
       List<Replay> sharded = old.all().stream().filter(Replay::isKv).toList();

@@ -32,7 +32,7 @@ import dev.flotilla.server.ServerException;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ClusterYaml;
 import dev.flotilla.server.config.Overrides;
-import dev.flotilla.server.upgrade.NodeFolder;
+import dev.flotilla.server.upgrade.NodeDirectory;
 import dev.flotilla.server.upgrade.format1.Format1Migration;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -176,7 +176,7 @@ final class MigrationTest {
         migrate(config, 4);
         break;
       } catch (Killed e) {
-        formatsAtKill.add(NodeFolder.formatOf(config, config.node(4)));
+        formatsAtKill.add(NodeDirectory.formatOf(config, config.node(4)));
       }
       changesLeft = Integer.MAX_VALUE;
       migrate(config, 4);

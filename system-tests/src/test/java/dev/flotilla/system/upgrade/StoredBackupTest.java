@@ -10,7 +10,7 @@ import dev.flotilla.backup.replay.Replay;
 import dev.flotilla.backup.replay.ReplayedGroups;
 import dev.flotilla.launcher.archive.OpenArchive;
 import dev.flotilla.launcher.archive.TargetOptions;
-import dev.flotilla.launcher.archive.WorkFolder;
+import dev.flotilla.launcher.archive.WorkDirectory;
 import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.proto.kv.v1.KeyInfo;
@@ -60,7 +60,7 @@ final class StoredBackupTest {
     StringBuilder etcd = new StringBuilder();
     UnfinishedPage.Builder unfinished = UnfinishedPage.newBuilder();
     try (OpenArchive open = new TargetOptions().open(temp.resolve("target").toString());
-        WorkFolder work = new WorkFolder(temp)) {
+        WorkDirectory work = new WorkDirectory(temp)) {
       RestorePoint point = open.archive().choose(new RestoreGoal.NewestCut(), (String) null);
       assertThat(point.segments()).hasSizeGreaterThan(1);
       try (ReplayedGroups groups =

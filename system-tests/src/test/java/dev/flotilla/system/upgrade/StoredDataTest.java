@@ -83,7 +83,7 @@ final class StoredDataTest {
     DataDirectory directory = new DataDirectory(RecordedData.unpack(name, temp));
     int port = FreePorts.base();
     ClusterConfig stored = directory.prepare(new LocalLayout(port, 2, 3, 3), MEMBERS_STAY);
-    ClusterConfig.Endpoint redis = LocalLayout.redisBeside(port).orElseThrow();
+    ClusterConfig.Endpoint redis = LocalLayout.defaultRedisEndpoint(port).orElseThrow();
     ClusterConfig config = stored.with(stored.balancer().withRedis(redis));
     RecordedRedisKeys typed = new RecordedRedisKeys(temp, redis.listen().port());
     balancer = "http://" + config.balancer().advertise();

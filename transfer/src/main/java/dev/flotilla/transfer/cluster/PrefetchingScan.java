@@ -36,11 +36,11 @@ final class PrefetchingScan {
    *
    * @param root supplies the response to {@link CollectionReader#request}, or is null for a string
    */
-  record Listed(KvAnswer.Key key, @Nullable Supplier<KvAnswer> root) {}
+  record ScanEntry(KvAnswer.Key key, @Nullable Supplier<KvAnswer> root) {}
 
   private final StoreConnection cluster;
   private final KeyInterval range;
-  private final Queue<Listed> ready = new ArrayDeque<>();
+  private final Queue<ScanEntry> ready = new ArrayDeque<>();
   private final @Nullable SlotPages unordered;
   private @Nullable CompletableFuture<KvAnswer> nextPage;
 
@@ -54,52 +54,53 @@ final class PrefetchingScan {
   }
 
   /** Returns the next key, or null at the end of the range. */
-  @Nullable Listed next() {
+  @Nullable ScanEntry next() {
     while (ready.isEmpty()) {
       KvAnswer page =
           unordered != null ? unordered.next() : nextPage == null ? null : nextPage.join();
       if (page == null) {
         return null;
       }
-      add(page);
+      addPage(page);
     }
     return ready.remove();
   }
 
-  private void add(KvAnswer answer) {
-    if (!(answer instanceof KvAnswer.Keys page)) {
-      String reason = Refusals.reason(answer) + ".";
-      throw answer instanceof KvAnswer.Failed failed && failed.code().retryable()
+  private void addPage(KvAnswer response) {
+    if (!(response instanceof KvAnswer.Keys page)) {
+      String reason = Refusals.reason(response) + ".";
+      throw response instanceof KvAnswer.Failed failed && failed.code().retryable()
           ? TransferException.unavailable(reason, "The export is incomplete. See flotilla status.")
           : TransferException.failed(reason, "");
     }
     Map<ByteString, Supplier<KvAnswer>> roots = new HashMap<>();
     page.keys().stream()
-        .filter(KvAnswer.Key::isTyped)
+        .filter(KvAnswer.Key::isCollection)
         .map(KvAnswer.Key::name)
         .collect(Collectors.groupingBy(cluster::groupOf))
         .values()
         .forEach(names ->
             names.stream()
                 .gather(Gatherers.windowFixed(ROOTS_PER_READ))
-                .forEach(some -> readRoots(some, roots)));
+                .forEach(batch -> readRoots(batch, roots)));
     ByteString start = unordered == null ? page.next() : null;
     nextPage =
         start == null
             ? null
             : cluster.send(new KvRequest.Scan(range.startingAt(start), PAGE_KEYS, true));
     page.keys()
-        .forEach(key -> ready.add(new Listed(key, key.isTyped() ? roots.get(key.name()) : null)));
+        .forEach(key ->
+            ready.add(new ScanEntry(key, key.isCollection() ? roots.get(key.name()) : null)));
   }
 
   private void readRoots(List<ByteString> names, Map<ByteString, Supplier<KvAnswer>> roots) {
-    CompletableFuture<KvAnswer> all = cluster.send(CollectionReader.request(names));
+    CompletableFuture<KvAnswer> batchRead = cluster.send(CollectionReader.request(names));
     for (int i = 0; i < names.size(); i++) {
       int index = i;
       roots.put(
           names.get(i),
           () ->
-              all.join() instanceof KvAnswer.Committed read
+              batchRead.join() instanceof KvAnswer.Committed read
                   ? new KvAnswer.Committed(
                       read.group(), read.term(), List.of(read.results().get(index)))
                   : cluster.call(CollectionReader.request(names.get(index))));

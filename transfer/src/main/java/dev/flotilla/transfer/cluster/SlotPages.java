@@ -22,41 +22,43 @@ final class SlotPages {
   private static final int SLOTS_PER_RUN = 256;
   private static final int PAGES_IN_FLIGHT = 3;
 
-  private record Sent(SlotRun run, CompletableFuture<KvAnswer> page) {}
+  private record PendingPage(SlotRun run, CompletableFuture<KvAnswer> page) {}
 
   private final StoreConnection cluster;
   private final KeyInterval range;
-  private final BitSet unread = new BitSet();
-  private final Queue<Sent> inFlight = new ArrayDeque<>();
+  private final BitSet unrequestedSlots = new BitSet();
+  private final Queue<PendingPage> inFlight = new ArrayDeque<>();
 
   SlotPages(StoreConnection cluster, KeyInterval range) {
     this.cluster = cluster;
     this.range = range;
-    unread.set(0, Slots.COUNT);
+    unrequestedSlots.set(0, Slots.COUNT);
     sendNewRuns();
   }
 
   /** Returns false if the cluster rejects the first requests, as release 0.5 does. */
   boolean isSupported() {
     return inFlight.stream()
-        .allMatch(sent -> sent.page().join() instanceof KvAnswer.Keys page && page.next() != null);
+        .allMatch(
+            pending -> pending.page().join() instanceof KvAnswer.Keys page && page.next() != null);
   }
 
   /** Returns the next page or a failure, or null at the end. */
   @Nullable KvAnswer next() {
-    Sent sent = inFlight.poll();
-    if (sent == null) {
+    PendingPage pending = inFlight.poll();
+    if (pending == null) {
       return null;
     }
-    KvAnswer answer = sent.page().join();
+    KvAnswer answer = pending.page().join();
     if (answer instanceof KvAnswer.Keys page) {
       ByteString next = Objects.requireNonNull(page.next());
-      List<Integer> rest =
-          sent.run()
+      List<Integer> remainingSlots =
+          pending
+              .run()
               .getSlotsList()
-              .subList(next.asReadOnlyByteBuffer().getShort(), sent.run().getSlotsCount());
-      if (!rest.isEmpty()) {
-        send(rest, next.substring(Short.BYTES));
+              .subList(next.asReadOnlyByteBuffer().getShort(), pending.run().getSlotsCount());
+      if (!remainingSlots.isEmpty()) {
+        send(remainingSlots, next.substring(Short.BYTES));
       }
       sendNewRuns();
     }
@@ -64,15 +66,15 @@ final class SlotPages {
   }
 
   private void sendNewRuns() {
-    while (inFlight.size() < PAGES_IN_FLIGHT && !unread.isEmpty()) {
-      int group = cluster.groupOfSlot(unread.nextSetBit(0));
+    while (inFlight.size() < PAGES_IN_FLIGHT && !unrequestedSlots.isEmpty()) {
+      int group = cluster.groupOfSlot(unrequestedSlots.nextSetBit(0));
       List<Integer> slots =
-          unread.stream()
+          unrequestedSlots.stream()
               .filter(slot -> cluster.groupOfSlot(slot) == group)
               .limit(SLOTS_PER_RUN)
               .boxed()
               .toList();
-      slots.forEach(unread::clear);
+      slots.forEach(unrequestedSlots::clear);
       if (!slots.isEmpty()) { // The list can be empty if the slot table has just changed.
         send(slots, ByteString.EMPTY);
       }
@@ -81,6 +83,6 @@ final class SlotPages {
 
   private void send(List<Integer> slots, ByteString resumeKey) {
     SlotRun run = SlotRun.newBuilder().addAllSlots(slots).setResumeKey(resumeKey).build();
-    inFlight.add(new Sent(run, cluster.send(KvRequest.Scan.ofSlots(range, run))));
+    inFlight.add(new PendingPage(run, cluster.send(KvRequest.Scan.ofSlots(range, run))));
   }
 }

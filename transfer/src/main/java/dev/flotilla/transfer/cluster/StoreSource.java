@@ -56,7 +56,7 @@ public final class StoreSource implements KeySource {
   private final CopyReport report;
   private final Queue<ByteString> libraries = new ArrayDeque<>();
   private long listedKeys;
-  private @Nullable ByteString toReadAgain;
+  private @Nullable ByteString keyToRetry;
   private int reads;
   private long wastedElements;
 
@@ -87,12 +87,12 @@ public final class StoreSource implements KeySource {
 
   @Override
   public @Nullable SourceItem next() {
-    ByteString changed = toReadAgain;
-    toReadAgain = null;
+    ByteString changed = keyToRetry;
+    keyToRetry = null;
     SourceKey key =
         changed == null ? null : open(changed, cluster.call(CollectionReader.request(changed)));
     while (key == null && libraries.isEmpty()) {
-      PrefetchingScan.Listed listed = scan.next();
+      PrefetchingScan.ScanEntry listed = scan.next();
       if (listed == null) {
         return null;
       }
@@ -115,7 +115,7 @@ public final class StoreSource implements KeySource {
       try {
         libraries.addAll(new StoredLibraries(cluster::call).sources());
       } catch (DumpException e) {
-        unreadable(key.name(), e);
+        reportUnreadable(key.name(), e);
       }
       return null;
     }
@@ -129,7 +129,7 @@ public final class StoreSource implements KeySource {
           0,
           SourceKey.Value.ofString(value));
     }
-    return root == null ? largeString(key.name()) : open(key.name(), root.get());
+    return root == null ? readLargeString(key.name()) : open(key.name(), root.get());
   }
 
   private @Nullable SourceKey open(ByteString name, KvAnswer root) {
@@ -145,7 +145,7 @@ public final class StoreSource implements KeySource {
                   elements -> read(name, reader, elements)))
           .orElse(null);
     } catch (DumpException e) {
-      unreadable(name, e);
+      reportUnreadable(name, e);
       return null;
     }
   }
@@ -154,7 +154,7 @@ public final class StoreSource implements KeySource {
    * Reads a string that was too large to be included in the listing. Falls back to a plain read,
    * because a cluster that is not fully upgraded may not support transactions.
    */
-  private @Nullable SourceKey largeString(ByteString name) {
+  private @Nullable SourceKey readLargeString(ByteString name) {
     KvAnswer answer = cluster.call(CollectionReader.request(name));
     if (!(answer instanceof KvAnswer.Committed)) {
       KvAnswer plain =
@@ -179,27 +179,27 @@ public final class StoreSource implements KeySource {
 
   private @Nullable CollectionHeader read(
       ByteString name, CollectionReader reader, Consumer<Element> elements) {
-    boolean hasAttempts = ++reads < MAX_READS && wastedElements <= MAX_WASTED_ELEMENTS;
+    boolean canRetry = ++reads < MAX_READS && wastedElements <= MAX_WASTED_ELEMENTS;
     long count = 0;
     do {
-      List<Element> piece;
+      List<Element> chunk;
       try {
-        piece = reader.next();
+        chunk = reader.next();
       } catch (DumpException e) {
-        unreadable(name, e);
+        reportUnreadable(name, e);
         throw new AbandonedValueException();
       }
       boolean isStale =
           mode == Mode.FOR_REDIS
               ? reader.hasChanged()
               : count == 0 && (reader.hasShifted() || reader.wasReplaced());
-      count += piece.size();
-      if (isStale && hasAttempts) {
+      count += chunk.size();
+      if (isStale && canRetry) {
         wastedElements += count;
-        toReadAgain = name;
+        keyToRetry = name;
         throw new AbandonedValueException();
       }
-      piece.forEach(elements);
+      chunk.forEach(elements);
     } while (reader.hasMore());
     if (reader.hasChanged()) {
       reportChange(OneLine.ofBytes(name.toByteArray()), reader);
@@ -225,8 +225,8 @@ public final class StoreSource implements KeySource {
     }
   }
 
-  private void unreadable(ByteString name, DumpException e) {
-    if (e.isOfCluster() || mode == Mode.AS_STORED) {
+  private void reportUnreadable(ByteString name, DumpException e) {
+    if (e.isClusterFailure() || mode == Mode.AS_STORED) {
       throw TransferException.failed(
           "The key %s cannot be read: %s.".formatted(Refusals.printable(name), e.getMessage()),
           "The export is incomplete.",

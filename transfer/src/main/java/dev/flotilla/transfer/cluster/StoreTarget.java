@@ -35,10 +35,10 @@ public final class StoreTarget implements KeyTarget {
   private static final int MAX_SINGLE_REQUEST_BYTES = 3 << 20;
 
   private final StoreConnection cluster;
-  private final int level;
+  private final int featureLevel;
   private final boolean keepsExisting;
   private final LongSupplier clockMillis;
-  private final RandomGenerator stamps;
+  private final RandomGenerator random;
   private final ScratchFiles scratch;
   private final CopyReport report;
   private final WritePipeline writes;
@@ -46,25 +46,26 @@ public final class StoreTarget implements KeyTarget {
   /**
    * Creates a target.
    *
-   * @param level the cluster's feature level (the cluster-wide version that enables new formats)
+   * @param featureLevel the cluster's feature level (the cluster-wide version that enables new
+   *     formats)
    * @param keepsExisting whether existing keys are reported and left unchanged
    */
   public StoreTarget(
       StoreConnection cluster,
-      int level,
+      int featureLevel,
       boolean keepsExisting,
       LongSupplier clockMillis,
-      RandomGenerator stamps,
+      RandomGenerator random,
       ScratchFiles scratch,
       CopyReport report) {
     this.cluster = cluster;
-    this.level = level;
+    this.featureLevel = featureLevel;
     this.keepsExisting = keepsExisting;
     this.clockMillis = clockMillis;
-    this.stamps = stamps;
+    this.random = random;
     this.scratch = scratch;
     this.report = report;
-    this.writes = new WritePipeline(cluster, level >= Levels.V0_4, this::answered);
+    this.writes = new WritePipeline(cluster, featureLevel >= Levels.V0_4, this::onResponse);
   }
 
   @Override
@@ -73,7 +74,7 @@ public final class StoreTarget implements KeyTarget {
     if (keepsExisting) {
       put.setCondition(Conditions.ABSENT);
     }
-    if (level >= Levels.V0_4) {
+    if (featureLevel >= Levels.V0_4) {
       put.setExpiresAtMillis(Math.min(key.expiresAtMillis(), TxnLimits.MAX_EXPIRES_AT_MILLIS));
     } else if (key.expiresAtMillis() != 0) {
       put.setTtlMillis(Math.max(1, key.expiresAtMillis() - clockMillis.getAsLong()));
@@ -83,12 +84,12 @@ public final class StoreTarget implements KeyTarget {
       writes.add(key, put.setRestoredRevision(key.revision()));
       return;
     }
-    try (ValueEncoder value = new ValueEncoder(key.type(), stamps, scratch)) {
+    try (ValueEncoder value = new ValueEncoder(key.type(), random, scratch)) {
       put.setValue(value.finish(read(key, value))).setType(key.type().stored());
       writeCollection(key, put, value);
     } catch (DumpException e) {
       flush();
-      failed(key, String.valueOf(e.getMessage()), !e.isOfCluster());
+      onFailure(key, String.valueOf(e.getMessage()), !e.isClusterFailure());
     } catch (UncheckedIOException e) {
       throw scratch.failure(key, e);
     }
@@ -99,24 +100,24 @@ public final class StoreTarget implements KeyTarget {
    * times, and the loss is reported.
    */
   private @Nullable CollectionHeader read(SourceKey key, ValueEncoder value) {
-    if (level >= Levels.V0_6 || key.type() != KeyType.HASH) {
+    if (featureLevel >= Levels.V0_6 || key.type() != KeyType.HASH) {
       return key.value().read(value::add);
     }
     long nowMillis = clockMillis.getAsLong();
-    LongSummaryStatistics deadlines = new LongSummaryStatistics();
+    LongSummaryStatistics expiryTimes = new LongSummaryStatistics();
     CollectionHeader header =
         key.value()
             .read(element -> {
               if (element instanceof Element.Field field && !field.hasExpired(nowMillis)) {
-                deadlines.accept(field.expiresAtMillis());
+                expiryTimes.accept(field.expiresAtMillis());
                 value.add(field.withExpiry(0));
               }
             });
-    if (deadlines.getCount() == 0) {
+    if (expiryTimes.getCount() == 0) {
       report.countExpired();
       throw new AbandonedValueException();
     }
-    if (deadlines.getMax() > 0) {
+    if (expiryTimes.getMax() > 0) {
       report.omit(
           key.describe(),
           "its fields are imported, but here none of them expires. Run flotilla upgrade finalize, and import it again");
@@ -125,9 +126,9 @@ public final class StoreTarget implements KeyTarget {
   }
 
   private void writeCollection(SourceKey key, Put.Builder put, ValueEncoder value) {
-    if (value.hasGroups() && level < Levels.V0_5) {
+    if (value.hasGroups() && featureLevel < Levels.V0_5) {
       flush();
-      failed(
+      onFailure(
           key,
           "consumer groups need level %d, which flotilla upgrade finalize brings"
               .formatted(Levels.V0_5),
@@ -142,22 +143,22 @@ public final class StoreTarget implements KeyTarget {
       if (CollectionWriter.write(cluster::call, put.build(), value.parts())) {
         report.countWritten();
       } else {
-        report.keep(key);
+        report.reportExisting(key);
       }
     }
   }
 
-  private void answered(SourceKey key, KvAnswer answer) {
+  private void onResponse(SourceKey key, KvAnswer answer) {
     KvAnswer cause = DumpException.cause(answer);
     switch (answer.outcome()) {
       case APPLIED -> report.countWritten();
       case UNKNOWN ->
-          throw stopped(key, "may or may not have been written: " + Refusals.reason(cause));
+          throw abortException(key, "may or may not have been written: " + Refusals.reason(cause));
       case NOT_APPLIED -> {
         if (cause instanceof KvAnswer.ConditionFailed) {
-          report.keep(key);
+          report.reportExisting(key);
         } else {
-          failed(key, Refusals.reason(cause), DumpException.isTooLarge(answer));
+          onFailure(key, Refusals.reason(cause), DumpException.isTooLarge(answer));
         }
       }
     }
@@ -167,14 +168,14 @@ public final class StoreTarget implements KeyTarget {
    * Reports a key as omitted, or aborts the import. A key from a text file always aborts the
    * import, because the operator can correct its line.
    */
-  private void failed(SourceKey key, String reason, boolean concernsOnlyThisKey) {
+  private void onFailure(SourceKey key, String reason, boolean concernsOnlyThisKey) {
     if (!concernsOnlyThisKey || key.line() > 0) {
-      throw stopped(key, "was not written: " + reason);
+      throw abortException(key, "was not written: " + reason);
     }
     report.omit(key.describe(), reason);
   }
 
-  private TransferException stopped(SourceKey key, String outcome) {
+  private TransferException abortException(SourceKey key, String outcome) {
     boolean hasLine = key.line() > 0;
     String written =
         hasLine
@@ -189,7 +190,7 @@ public final class StoreTarget implements KeyTarget {
   public void writeLibrary(ByteString code) {
     String library = StoredLibraries.describe(code);
     try {
-      if (level < Levels.V0_5) {
+      if (featureLevel < Levels.V0_5) {
         report.omit(library, "functions need flotilla upgrade finalize");
       } else if (new StoredLibraries(cluster::call).load(code, keepsExisting)) {
         report.countLibrary();

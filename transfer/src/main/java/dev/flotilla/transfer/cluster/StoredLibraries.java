@@ -23,7 +23,7 @@ public final class StoredLibraries {
   private static final Pattern NAME = Pattern.compile("(?i)name=(\\w{1,100})");
 
   private final Function<KvRequest, KvAnswer> cluster;
-  private final RandomGenerator stamps = new SecureRandom();
+  private final RandomGenerator random = new SecureRandom();
   private final FunctionLibraries compiler = new FunctionLibraries();
 
   public StoredLibraries(Function<KvRequest, KvAnswer> cluster) {
@@ -37,7 +37,7 @@ public final class StoredLibraries {
   }
 
   public List<ByteString> sources() {
-    return RemoteSteps.run(cluster, stamps, KEY, view -> FunctionLibraries.sources(view, KEY));
+    return RemoteSteps.run(cluster, random, KEY, view -> FunctionLibraries.sources(view, KEY));
   }
 
   /**
@@ -47,10 +47,10 @@ public final class StoredLibraries {
   public boolean load(ByteString source, boolean keepsExisting) {
     return RemoteSteps.run(
         cluster,
-        stamps,
+        random,
         KEY,
         view -> {
-          if (keepsExisting && FunctionLibraries.hasNamesake(view, KEY, source)) {
+          if (keepsExisting && FunctionLibraries.containsLibrary(view, KEY, source)) {
             return false;
           }
           compiler.replace(view, KEY, source);
@@ -58,8 +58,8 @@ public final class StoredLibraries {
         });
   }
 
-  public boolean hasNameOf(ByteString source) {
+  public boolean hasLibraryWithSameName(ByteString source) {
     return RemoteSteps.run(
-        cluster, stamps, KEY, view -> FunctionLibraries.hasNamesake(view, KEY, source));
+        cluster, random, KEY, view -> FunctionLibraries.containsLibrary(view, KEY, source));
   }
 }

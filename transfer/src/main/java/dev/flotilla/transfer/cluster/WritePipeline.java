@@ -40,7 +40,7 @@ final class WritePipeline {
   private static final class Write {
     final SourceKey key;
     final Command command;
-    @Nullable CompletableFuture<KvAnswer> answer;
+    @Nullable CompletableFuture<KvAnswer> response;
     boolean sharesTransaction;
 
     Write(SourceKey key, Put.Builder put) {
@@ -48,43 +48,47 @@ final class WritePipeline {
       this.command = Command.newBuilder().setPut(put).build();
     }
 
-    boolean hasParts() {
+    boolean hasCollectionPages() {
       return command.getPut().getEditsCount() > 0;
     }
 
-    KvRequest alone() {
-      return hasParts() ? new KvRequest.Txn(List.of(command)) : new KvRequest.Write(command);
+    KvRequest toRequest() {
+      return hasCollectionPages()
+          ? new KvRequest.Txn(List.of(command))
+          : new KvRequest.Write(command);
     }
 
     KvAnswer await() {
-      return Objects.requireNonNull(answer).join();
+      return Objects.requireNonNull(response).join();
     }
   }
 
   private final StoreConnection cluster;
   private final boolean hasTransactions;
-  private final BiConsumer<SourceKey, KvAnswer> answers;
+  private final BiConsumer<SourceKey, KvAnswer> responseHandler;
   private final Queue<List<Write>> inFlight = new ArrayDeque<>();
-  private final Set<ByteString> unanswered = new HashSet<>();
+  private final Set<ByteString> pendingKeys = new HashSet<>();
   private List<Write> batch = new ArrayList<>();
   private long batchBytes;
 
   WritePipeline(
-      StoreConnection cluster, boolean hasTransactions, BiConsumer<SourceKey, KvAnswer> answers) {
+      StoreConnection cluster,
+      boolean hasTransactions,
+      BiConsumer<SourceKey, KvAnswer> responseHandler) {
     this.cluster = cluster;
     this.hasTransactions = hasTransactions;
-    this.answers = answers;
+    this.responseHandler = responseHandler;
   }
 
   void add(SourceKey key, Put.Builder put) {
     Write write = new Write(key, put);
     int bytes = write.command.getSerializedSize();
-    if (unanswered.contains(key.name())) {
+    if (pendingKeys.contains(key.name())) {
       flush();
     } else if (batch.size() == BATCH_KEYS || batchBytes + bytes > BATCH_BYTES) {
       sendBatch();
     }
-    unanswered.add(key.name());
+    pendingKeys.add(key.name());
     batch.add(write);
     batchBytes += bytes;
   }
@@ -106,7 +110,7 @@ final class WritePipeline {
     for (Write write : batch) {
       // A write that preserves a key's original revision cannot be part of a transaction.
       write.sharesTransaction =
-          write.hasParts()
+          write.hasCollectionPages()
               || (needsTransactions && write.key.revision() == 0 && !write.key.name().isEmpty());
       (write.sharesTransaction
               ? byGroup.computeIfAbsent(cluster.groupOf(write.key.name()), _ -> new ArrayList<>())
@@ -114,7 +118,7 @@ final class WritePipeline {
           .add(write);
     }
     sendEach(single);
-    byGroup.values().forEach(this::sendTogether);
+    byGroup.values().forEach(this::sendAsTransaction);
     inFlight.add(batch);
     batch = new ArrayList<>();
     batchBytes = 0;
@@ -122,19 +126,19 @@ final class WritePipeline {
 
   private void sendEach(List<Write> writes) {
     Iterator<CompletableFuture<KvAnswer>> sent =
-        cluster.sendAll(writes.stream().map(Write::alone).toList()).iterator();
-    writes.forEach(write -> write.answer = sent.next());
+        cluster.sendAll(writes.stream().map(Write::toRequest).toList()).iterator();
+    writes.forEach(write -> write.response = sent.next());
   }
 
-  private void sendTogether(List<Write> writes) {
+  private void sendAsTransaction(List<Write> writes) {
     // The first key's slot stores a transaction's results until that slot's next transaction.
     // Putting the lowest slot first keeps the number of such slots small.
     Write lowest =
         Collections.min(writes, Comparator.comparingInt(write -> Slots.of(write.key.name())));
     Collections.swap(writes, 0, writes.indexOf(lowest));
-    CompletableFuture<KvAnswer> answer =
+    CompletableFuture<KvAnswer> response =
         cluster.send(new KvRequest.Txn(writes.stream().map(write -> write.command).toList()));
-    writes.forEach(write -> write.answer = answer);
+    writes.forEach(write -> write.response = response);
   }
 
   private void await(List<Write> sent) {
@@ -146,8 +150,8 @@ final class WritePipeline {
             .toList());
     try {
       for (Write write : sent) {
-        unanswered.remove(write.key.name());
-        answers.accept(write.key, write.await());
+        pendingKeys.remove(write.key.name());
+        responseHandler.accept(write.key, write.await());
       }
     } catch (TransferException e) {
       // Wait for the writes in flight, so that none can overwrite a later retry by the caller.

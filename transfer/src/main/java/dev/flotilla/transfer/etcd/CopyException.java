@@ -27,20 +27,20 @@ public final class CopyException extends Exception {
   }
 
   public boolean isCompacted() {
-    return code == Status.Code.OUT_OF_RANGE && says("compacted");
+    return code == Status.Code.OUT_OF_RANGE && messageContains("compacted");
   }
 
   /**
    * Returns whether a size limit was exceeded, so that a smaller request or response may succeed.
    */
   public boolean isTooLarge() {
-    return says("too large")
-        || says("too many operations")
-        || says("exceeds maximum size")
-        || says("larger than max");
+    return messageContains("too large")
+        || messageContains("too many operations")
+        || messageContains("exceeds maximum size")
+        || messageContains("larger than max");
   }
 
-  private boolean says(String text) {
+  private boolean messageContains(String text) {
     return String.valueOf(getMessage()).contains(text);
   }
 }

@@ -31,18 +31,18 @@ public final class EtcdCopy {
    * How far the target's revision is raised above the source's, which keeps growing while clients
    * migrate. The margin is large because each raise compacts the target.
    */
-  public static final long HEADROOM = 1_000_000;
+  public static final long REVISION_HEADROOM = 1_000_000;
 
   private static final int MAX_PASSES = 10;
   private static final int MAX_EXAMPLES = 3;
-  private static final int NOTE_EVERY = 100_000;
+  private static final int KEYS_PER_PROGRESS_MESSAGE = 100_000;
 
   public final EtcdEndpoint source;
   public final TargetWriter writer;
-  public final ByteString first;
-  public final ByteString end;
+  public final ByteString rangeStart;
+  public final ByteString rangeEnd;
   private final EtcdEndpoint target;
-  private final Consumer<String> notes;
+  private final Consumer<String> log;
 
   /** A lower bound on the target's compaction revision. */
   private long compacted;
@@ -74,21 +74,21 @@ public final class EtcdCopy {
       return extra + changed == 0;
     }
 
-    private void differs(KeyValue kv) {
+    private void addExample(KeyValue kv) {
       if (examples.size() < MAX_EXAMPLES) {
-        examples.add(TargetWriter.shown(kv.getKey()));
+        examples.add(TargetWriter.formatKey(kv.getKey()));
       }
     }
   }
 
-  public EtcdCopy(EtcdEndpoint source, EtcdEndpoint target, String prefix, Consumer<String> notes) {
+  public EtcdCopy(EtcdEndpoint source, EtcdEndpoint target, String prefix, Consumer<String> log) {
     this.source = source;
     this.target = target;
     this.writer = new TargetWriter(target);
-    this.notes = notes;
+    this.log = log;
     ByteString bytes = ByteString.copyFromUtf8(prefix);
-    this.first = KeyInterval.firstOf(bytes);
-    this.end = KeyInterval.afterPrefix(bytes);
+    this.rangeStart = KeyInterval.firstOf(bytes);
+    this.rangeEnd = KeyInterval.afterPrefix(bytes);
   }
 
   /**
@@ -104,21 +104,21 @@ public final class EtcdCopy {
       throw new CopyException(
           "--after %d is beyond the source's revision, %d".formatted(after, from.getRevision()));
     }
-    if (from.getClusterId() == to.getClusterId() && isOneStore()) {
+    if (from.getClusterId() == to.getClusterId() && isSameStore()) {
       throw new CopyException("%s and %s are the same store".formatted(source, target));
     }
     prunedUpTo = prune ? to.getRevision() : 0;
   }
 
   private RangeRequest.Builder probe() {
-    return RangeRequest.newBuilder().setKey(first).setCountOnly(true);
+    return RangeRequest.newBuilder().setKey(rangeStart).setCountOnly(true);
   }
 
   /**
    * Returns whether source and target are the same store, by granting a lease in the target and
    * looking it up in the source. Cluster ids are not necessarily unique.
    */
-  private boolean isOneStore() throws CopyException, InterruptedException {
+  private boolean isSameStore() throws CopyException, InterruptedException {
     long id = new SecureRandom().nextLong(1, Long.MAX_VALUE);
     LeaseGrantRequest grant = LeaseGrantRequest.newBuilder().setID(id).setTTL(600).build();
     LeaseTimeToLiveRequest find = LeaseTimeToLiveRequest.newBuilder().setID(id).build();
@@ -135,13 +135,13 @@ public final class EtcdCopy {
    * then keep increasing when a client migrates, and a watch that resumes from a source revision
    * gets a compaction error.
    */
-  public long keepAhead() throws CopyException, InterruptedException {
+  public long keepTargetAhead() throws CopyException, InterruptedException {
     long sourceRevision = source.range(probe()).getHeader().getRevision();
-    if (compacted < sourceRevision + HEADROOM / 4) {
-      compacted = sourceRevision + HEADROOM / 2;
+    if (compacted < sourceRevision + REVISION_HEADROOM / 4) {
+      compacted = sourceRevision + REVISION_HEADROOM / 2;
       if (!isCompactedAt(compacted)) {
-        compacted = sourceRevision + HEADROOM;
-        raise(compacted);
+        compacted = sourceRevision + REVISION_HEADROOM;
+        raiseRevision(compacted);
       }
     }
     return sourceRevision;
@@ -159,7 +159,7 @@ public final class EtcdCopy {
     }
   }
 
-  private void raise(long revision) throws CopyException, InterruptedException {
+  private void raiseRevision(long revision) throws CopyException, InterruptedException {
     RaiseRevision raise = RaiseRevision.newBuilder().setRevision(revision).build();
     try {
       target.call(to -> MigrationGrpc.newBlockingV2Stub(to).raiseRevision(raise));
@@ -184,13 +184,13 @@ public final class EtcdCopy {
     long copiedUpTo = since;
     for (int i = 0; i < MAX_PASSES; i++) {
       Pass pass = new Pass();
-      pass.revision = keepAhead();
+      pass.revision = keepTargetAhead();
       pass.copied = total.copied;
       pass.deleted = total.deleted;
       if (merge(pass, copiedUpTo)) {
         return pass;
       }
-      notes.accept("the source was compacted while it was read; reading what has changed");
+      log.accept("the source was compacted while it was read; reading what has changed");
       copiedUpTo = pass.revision;
       total = pass;
     }
@@ -201,55 +201,56 @@ public final class EtcdCopy {
   private boolean merge(Pass pass, long since) throws CopyException, InterruptedException {
     KeyPages from = new KeyPages(source, range().setRevision(pass.revision));
     KeyPages to = new KeyPages(target, range().setKeysOnly(since == 0));
-    KeyValue theirs = from.next();
-    KeyValue ours = to.next();
-    while (theirs != null || ours != null) {
+    KeyValue sourceKv = from.next();
+    KeyValue targetKv = to.next();
+    while (sourceKv != null || targetKv != null) {
       int order =
-          theirs == null
+          sourceKv == null
               ? 1
-              : ours == null
+              : targetKv == null
                   ? -1
                   : ByteString.unsignedLexicographicalComparator()
-                      .compare(theirs.getKey(), ours.getKey());
-      compare(pass, since, order <= 0 ? theirs : null, order >= 0 ? ours : null);
-      theirs = order <= 0 ? from.next() : theirs;
-      ours = order >= 0 ? to.next() : ours;
+                      .compare(sourceKv.getKey(), targetKv.getKey());
+      compare(pass, since, order <= 0 ? sourceKv : null, order >= 0 ? targetKv : null);
+      sourceKv = order <= 0 ? from.next() : sourceKv;
+      targetKv = order >= 0 ? to.next() : targetKv;
     }
     writer.flush();
     return !from.wasCompacted();
   }
 
   private RangeRequest.Builder range() {
-    return RangeRequest.newBuilder().setKey(first).setRangeEnd(end);
+    return RangeRequest.newBuilder().setKey(rangeStart).setRangeEnd(rangeEnd);
   }
 
   /** Handles one key, which the source, the target or both have. */
-  private void compare(Pass pass, long since, @Nullable KeyValue theirs, @Nullable KeyValue ours)
+  private void compare(
+      Pass pass, long since, @Nullable KeyValue sourceKv, @Nullable KeyValue targetKv)
       throws CopyException, InterruptedException {
-    if (theirs != null && theirs.getLease() == 0) {
-      if (theirs.getModRevision() > since) {
-        writer.put(theirs);
-        if (++pass.copied % NOTE_EVERY == 0) {
-          notes.accept("%,d keys so far".formatted(pass.copied));
+    if (sourceKv != null && sourceKv.getLease() == 0) {
+      if (sourceKv.getModRevision() > since) {
+        writer.put(sourceKv);
+        if (++pass.copied % KEYS_PER_PROGRESS_MESSAGE == 0) {
+          log.accept("%,d keys so far".formatted(pass.copied));
         }
-      } else if (ours == null || !ours.getValue().equals(theirs.getValue())) {
+      } else if (targetKv == null || !targetKv.getValue().equals(sourceKv.getValue())) {
         pass.changed++;
-        pass.differs(theirs);
+        pass.addExample(sourceKv);
       }
       return;
     }
-    if (theirs != null && ++pass.leased <= MAX_EXAMPLES) {
-      pass.leasedExamples.add(TargetWriter.shown(theirs.getKey()));
+    if (sourceKv != null && ++pass.leased <= MAX_EXAMPLES) {
+      pass.leasedExamples.add(TargetWriter.formatKey(sourceKv.getKey()));
     }
-    if (ours == null || ours.getLease() != 0) {
+    if (targetKv == null || targetKv.getLease() != 0) {
       return;
     }
-    if (writer.wrote(ours.getModRevision()) || ours.getModRevision() <= prunedUpTo) {
-      writer.deleteUnlessChanged(ours);
+    if (writer.wrote(targetKv.getModRevision()) || targetKv.getModRevision() <= prunedUpTo) {
+      writer.deleteUnlessChanged(targetKv);
       pass.deleted++;
     } else {
       pass.extra++;
-      pass.differs(ours);
+      pass.addExample(targetKv);
     }
   }
 }

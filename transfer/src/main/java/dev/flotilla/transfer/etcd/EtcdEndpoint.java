@@ -40,9 +40,9 @@ public final class EtcdEndpoint implements AutoCloseable {
 
   private static final Duration CALL_TIMEOUT = Duration.ofSeconds(30);
   private static final Duration MAX_OUTAGE = Duration.ofMinutes(5);
-  private static final Duration PAUSE = Duration.ofMillis(250);
+  private static final Duration RETRY_DELAY = Duration.ofMillis(250);
 
-  private static final ClientInterceptor DEADLINE =
+  private static final ClientInterceptor DEADLINE_INTERCEPTOR =
       new ClientInterceptor() {
         @Override
         public <Q, A> ClientCall<Q, A> interceptCall(
@@ -52,16 +52,16 @@ public final class EtcdEndpoint implements AutoCloseable {
       };
 
   public interface Call<T> {
-    T on(Channel channel) throws StatusException;
+    T invoke(Channel channel) throws StatusException;
   }
 
   private final URI url;
   private final ManagedChannel channel;
-  private final Consumer<String> notes;
+  private final Consumer<String> log;
   private @Nullable AuthenticateRequest password;
   private @Nullable String token;
-  private @Nullable ResponseHeader latest;
-  private boolean hasAnswered;
+  private @Nullable ResponseHeader latestHeader;
+  private boolean hasResponded;
 
   /**
    * Creates a connection.
@@ -69,9 +69,9 @@ public final class EtcdEndpoint implements AutoCloseable {
    * @param tls the TLS context for an https URL, or null to trust the system's certificate
    *     authorities
    */
-  public EtcdEndpoint(URI url, @Nullable SslContext tls, Consumer<String> notes) {
+  public EtcdEndpoint(URI url, @Nullable SslContext tls, Consumer<String> log) {
     this.url = url;
-    this.notes = notes;
+    this.log = log;
     NettyChannelBuilder builder =
         NettyChannelBuilder.forAddress(
                 url.getHost(), url.getPort() < 0 ? DEFAULT_PORT : url.getPort())
@@ -93,8 +93,8 @@ public final class EtcdEndpoint implements AutoCloseable {
     password = AuthenticateRequest.newBuilder().setName(user).setPassword(secret).build();
   }
 
-  public void useToken(@Nullable String given) {
-    token = given;
+  public void useToken(@Nullable String authToken) {
+    token = authToken;
   }
 
   /**
@@ -118,43 +118,43 @@ public final class EtcdEndpoint implements AutoCloseable {
   public RangeResponse range(RangeRequest.Builder range)
       throws CopyException, InterruptedException {
     RangeResponse response = call(to -> KVGrpc.newBlockingV2Stub(to).range(range.build()));
-    ResponseHeader now = response.getHeader();
-    if (latest != null
-        && (now.getClusterId() != latest.getClusterId()
-            || now.getRevision() < latest.getRevision())) {
+    ResponseHeader header = response.getHeader();
+    if (latestHeader != null
+        && (header.getClusterId() != latestHeader.getClusterId()
+            || header.getRevision() < latestHeader.getRevision())) {
       throw new CopyException(url + " is now another store, or was restored from a backup");
     }
-    latest = now;
+    latestHeader = header;
     return response;
   }
 
   public <T> T call(Call<T> call) throws CopyException, InterruptedException {
-    long began = System.nanoTime();
+    long startNanos = System.nanoTime();
     for (int attempt = 1; ; attempt++) {
       try {
         logIn();
-        T answer = call.on(ClientInterceptors.intercept(channel(), DEADLINE));
-        hasAnswered = true;
-        return answer;
+        T response = call.invoke(ClientInterceptors.intercept(channel(), DEADLINE_INTERCEPTOR));
+        hasResponded = true;
+        return response;
       } catch (StatusException reported) {
-        StatusException e = asUnavailableIfCutOff(reported);
+        StatusException e = mapConnectionLoss(reported);
         boolean loginExpired = password != null && token != null && isLoginExpired(e.getStatus());
         // A wrong address fails immediately, but an error from etcd itself, such as having no
         // leader, is worth retrying.
-        hasAnswered |= String.valueOf(e.getStatus().getDescription()).startsWith("etcdserver:");
-        if (!hasAnswered
+        hasResponded |= String.valueOf(e.getStatus().getDescription()).startsWith("etcdserver:");
+        if (!hasResponded
             || !(loginExpired || isTemporary(e.getStatus()))
-            || System.nanoTime() - began > MAX_OUTAGE.toNanos()) {
+            || System.nanoTime() - startNanos > MAX_OUTAGE.toNanos()) {
           throw new CopyException(describe(e), e);
         }
         if (loginExpired) {
           token = null;
         } else if (attempt == 1) {
-          notes.accept(
+          log.accept(
               "%s; trying again for up to %d minutes"
                   .formatted(describe(e), MAX_OUTAGE.toMinutes()));
         }
-        Thread.sleep(PAUSE);
+        Thread.sleep(RETRY_DELAY);
         channel.resetConnectBackoff();
       }
     }
@@ -162,7 +162,7 @@ public final class EtcdEndpoint implements AutoCloseable {
 
   private void logIn() throws StatusException {
     if (password != null && token == null) {
-      Channel limited = ClientInterceptors.intercept(channel, DEADLINE);
+      Channel limited = ClientInterceptors.intercept(channel, DEADLINE_INTERCEPTOR);
       token = AuthGrpc.newBlockingV2Stub(limited).authenticate(password).getToken();
     }
   }
@@ -171,7 +171,7 @@ public final class EtcdEndpoint implements AutoCloseable {
    * Maps a connection that was lost while sending to UNAVAILABLE, because gRPC reports it as
    * UNKNOWN or INTERNAL.
    */
-  private static StatusException asUnavailableIfCutOff(StatusException failure) {
+  private static StatusException mapConnectionLoss(StatusException failure) {
     Throwable cause = failure.getCause();
     return cause instanceof ClosedChannelException || cause instanceof Http2Exception
         ? Status.UNAVAILABLE.withDescription("connection lost").withCause(cause).asException()

@@ -37,10 +37,10 @@ public final class EtcdFollower {
   private long changes;
 
   /** The source revision up to which all changes have been written to the target. */
-  private long copied;
+  private long copiedRevision;
 
   /** The last revision whose events have all arrived. */
-  private long received;
+  private long receivedRevision;
 
   /**
    * The revision of the last progress notification. This is only a hint, because old versions of
@@ -55,12 +55,12 @@ public final class EtcdFollower {
    */
   public EtcdFollower(EtcdCopy copy, long revision) {
     this.copy = copy;
-    this.copied = revision;
-    this.received = revision;
+    this.copiedRevision = revision;
+    this.receivedRevision = revision;
   }
 
-  public long copied() {
-    return copied;
+  public long copiedRevision() {
+    return copiedRevision;
   }
 
   public long changes() {
@@ -69,8 +69,8 @@ public final class EtcdFollower {
 
   /** Copies changes for the given time, or longer while a store is unresponsive. */
   public void follow(Duration time) throws CopyException, InterruptedException {
-    copy.keepAhead(); // also waits for a source that restarts
-    long before = received;
+    copy.keepTargetAhead(); // also waits for a source that restarts
+    long before = receivedRevision;
     boolean hasGap;
     try {
       hasGap = !receive(time);
@@ -78,14 +78,14 @@ public final class EtcdFollower {
     } catch (StatusException e) {
       hasGap = e.getStatus().getCode() == Status.Code.RESOURCE_EXHAUSTED;
       closeWatch();
-      failedWatches = received > before ? 0 : failedWatches + 1;
+      failedWatches = receivedRevision > before ? 0 : failedWatches + 1;
       if (failedWatches > MAX_FAILED_WATCHES) {
         throw new CopyException(copy.source + " ends every watch: " + e.getMessage(), e);
       }
       Thread.sleep(time.dividedBy(4));
     }
     copy.writer.flush();
-    copied = received;
+    copiedRevision = receivedRevision;
     if (hasGap) {
       closeWatch();
       synchronise();
@@ -93,10 +93,10 @@ public final class EtcdFollower {
   }
 
   private EtcdCopy.Pass synchronise() throws CopyException, InterruptedException {
-    EtcdCopy.Pass pass = copy.synchronise(copied);
+    EtcdCopy.Pass pass = copy.synchronise(copiedRevision);
     changes += pass.copied + pass.deleted;
-    copied = pass.revision;
-    received = pass.revision;
+    copiedRevision = pass.revision;
+    receivedRevision = pass.revision;
     return pass;
   }
 
@@ -105,8 +105,8 @@ public final class EtcdFollower {
    */
   private boolean receive(Duration time)
       throws StatusException, CopyException, InterruptedException {
-    BlockingClientCall<WatchRequest, WatchResponse> open = openWatch();
-    open.write(
+    BlockingClientCall<WatchRequest, WatchResponse> stream = openWatch();
+    stream.write(
         WatchRequest.newBuilder()
             .setProgressRequest(WatchProgressRequest.getDefaultInstance())
             .build());
@@ -114,7 +114,7 @@ public final class EtcdFollower {
     for (long left = time.toNanos(); left > 0; left = endNanos - System.nanoTime()) {
       WatchResponse response;
       try {
-        response = open.read(Math.min(left, LINGER_NANOS), TimeUnit.NANOSECONDS);
+        response = stream.read(Math.min(left, LINGER_NANOS), TimeUnit.NANOSECONDS);
       } catch (TimeoutException e) {
         copy.writer.flush();
         continue;
@@ -144,9 +144,9 @@ public final class EtcdFollower {
         WatchRequest.newBuilder()
             .setCreateRequest(
                 WatchCreateRequest.newBuilder()
-                    .setKey(copy.first)
-                    .setRangeEnd(copy.end)
-                    .setStartRevision(received + 1)
+                    .setKey(copy.rangeStart)
+                    .setRangeEnd(copy.rangeEnd)
+                    .setStartRevision(receivedRevision + 1)
                     // Without fragments, a backlog arrives as one message of unbounded size.
                     .setFragment(true))
             .build());
@@ -172,7 +172,7 @@ public final class EtcdFollower {
     if (response.getEventsCount() > 0) {
       // The next fragment may have more events of the last revision.
       long last = response.getEventsList().getLast().getKv().getModRevision();
-      received = Math.max(received, response.getFragment() ? last - 1 : last);
+      receivedRevision = Math.max(receivedRevision, response.getFragment() ? last - 1 : last);
     } else if (!response.getCreated()) {
       reportedProgress = response.getHeader().getRevision();
     }
@@ -184,8 +184,8 @@ public final class EtcdFollower {
    * @param pollTime how long each poll waits for changes
    */
   public EtcdCopy.Pass finish(Duration pollTime) throws CopyException, InterruptedException {
-    long last = copy.keepAhead();
-    for (int idlePolls = 0; copied < last && idlePolls < MAX_IDLE_POLLS; ) {
+    long last = copy.keepTargetAhead();
+    for (int idlePolls = 0; copiedRevision < last && idlePolls < MAX_IDLE_POLLS; ) {
       long before = changes;
       follow(pollTime);
       idlePolls = changes == before ? idlePolls + 1 : 0;

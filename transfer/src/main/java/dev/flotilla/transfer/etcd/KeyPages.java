@@ -18,14 +18,14 @@ final class KeyPages {
   private static final long PAGE_BYTES = 4 << 20;
 
   private final EtcdEndpoint store;
-  private final RangeRequest.Builder page;
+  private final RangeRequest.Builder request;
   private final Deque<KeyValue> keys = new ArrayDeque<>();
   private boolean more = true;
   private boolean wasCompacted;
 
   KeyPages(EtcdEndpoint store, RangeRequest.Builder range) {
     this.store = store;
-    this.page = range.setLimit(FIRST_PAGE_KEYS);
+    this.request = range.setLimit(FIRST_PAGE_KEYS);
   }
 
   /**
@@ -40,12 +40,12 @@ final class KeyPages {
   @Nullable KeyValue next() throws CopyException, InterruptedException {
     while (keys.isEmpty() && more) {
       try {
-        add(store.range(page));
+        add(store.range(request));
       } catch (CopyException e) {
-        if (e.isTooLarge() && page.getLimit() > 1) {
-          page.setLimit(Math.max(1, page.getLimit() / 8));
-        } else if (e.isCompacted() && page.getRevision() != 0) {
-          page.clearRevision();
+        if (e.isTooLarge() && request.getLimit() > 1) {
+          request.setLimit(Math.max(1, request.getLimit() / 8));
+        } else if (e.isCompacted() && request.getRevision() != 0) {
+          request.clearRevision();
           wasCompacted = true;
         } else {
           throw e;
@@ -63,8 +63,9 @@ final class KeyPages {
     }
     if (more) {
       long fitting = keys.size() * PAGE_BYTES / response.getSerializedSize();
-      page.setKey(keys.getLast().getKey().concat(ByteString.copyFrom(new byte[1])))
-          .setLimit(Math.clamp(Math.min(fitting, 4 * page.getLimit()), 1, MAX_PAGE_KEYS));
+      request
+          .setKey(keys.getLast().getKey().concat(ByteString.copyFrom(new byte[1])))
+          .setLimit(Math.clamp(Math.min(fitting, 4 * request.getLimit()), 1, MAX_PAGE_KEYS));
     }
   }
 }

@@ -30,7 +30,7 @@ final class TargetWriter {
   private static final int MAX_OPERATIONS = 120;
 
   private static final int MAX_BYTES = 1 << 20;
-  private static final int MAX_RUNS = 100_000;
+  private static final int MAX_REVISION_RANGES = 100_000;
 
   private final EtcdEndpoint target;
   private final List<RequestOp> batch = new ArrayList<>();
@@ -41,7 +41,7 @@ final class TargetWriter {
    * The ranges of revisions that this writer created, as a map from first to last revision. The
    * oldest ranges are evicted.
    */
-  private final NavigableMap<Long, Long> own = new TreeMap<>();
+  private final NavigableMap<Long, Long> ownRevisions = new TreeMap<>();
 
   TargetWriter(EtcdEndpoint target) {
     this.target = target;
@@ -49,8 +49,8 @@ final class TargetWriter {
 
   /** Returns whether this writer created the given revision. */
   boolean wrote(long revision) {
-    Map.Entry<Long, Long> run = own.floorEntry(revision);
-    return run != null && revision <= run.getValue();
+    Map.Entry<Long, Long> range = ownRevisions.floorEntry(revision);
+    return range != null && revision <= range.getValue();
   }
 
   void put(KeyValue kv) throws CopyException, InterruptedException {
@@ -116,7 +116,7 @@ final class TargetWriter {
       // A transaction with only deletes may change nothing, and then returns another writer's
       // revision.
       if (operations.stream().anyMatch(RequestOp::hasRequestPut)) {
-        remember(revision);
+        recordRevision(revision);
       }
     } catch (CopyException e) {
       if (e.isTooLarge() && operations.size() > 1) {
@@ -126,7 +126,7 @@ final class TargetWriter {
         PutRequest put = operations.getFirst().getRequestPut();
         throw new CopyException(
             "the key %s has a value of %,d bytes, more than this cluster takes"
-                .formatted(shown(put.getKey()), put.getValue().size()),
+                .formatted(formatKey(put.getKey()), put.getValue().size()),
             e);
       } else {
         throw e;
@@ -134,15 +134,16 @@ final class TargetWriter {
     }
   }
 
-  private void remember(long revision) {
-    Map.Entry<Long, Long> last = own.lastEntry();
-    own.put(last != null && last.getValue() == revision - 1 ? last.getKey() : revision, revision);
-    if (own.size() > MAX_RUNS) {
-      own.pollFirstEntry();
+  private void recordRevision(long revision) {
+    Map.Entry<Long, Long> last = ownRevisions.lastEntry();
+    ownRevisions.put(
+        last != null && last.getValue() == revision - 1 ? last.getKey() : revision, revision);
+    if (ownRevisions.size() > MAX_REVISION_RANGES) {
+      ownRevisions.pollFirstEntry();
     }
   }
 
-  static String shown(ByteString key) {
+  static String formatKey(ByteString key) {
     return TextFormat.escapeBytes(key.substring(0, Math.min(key.size(), 200)));
   }
 }

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The input of an import: a file or standard input, which may be compressed with gzip. */
 public final class InputFile implements Closeable {
-  private static final int MAX_CHECKED_BYTES = 16 << 20;
+  private static final int MAX_BUFFERED_BYTES = 16 << 20;
   private static final int BUFFER_BYTES = 64 << 10;
 
   private interface Opener {
@@ -34,7 +34,7 @@ public final class InputFile implements Closeable {
   private final Opener fromStart;
   private final boolean isRepeatable;
   private final long size;
-  private @Nullable InputStream unread;
+  private @Nullable InputStream peeked;
   private long position;
 
   private InputFile(Closeable input, Opener fromStart, boolean isRepeatable, long size) {
@@ -48,17 +48,17 @@ public final class InputFile implements Closeable {
    * Opens the input.
    *
    * @param file the path, or null or {@code -} for standard input
-   * @param isChecked whether the input should be readable twice, so that it can be validated first.
+   * @param readTwice whether the input should be readable twice, so that it can be validated first.
    *     This works for a regular file, and for a stream of up to 16 MiB
    */
   public static InputFile open(
-      @Nullable Path file, Supplier<InputStream> standardInput, boolean isChecked)
+      @Nullable Path file, Supplier<InputStream> standardInput, boolean readTwice)
       throws IOException {
     boolean isStandardInput = file == null || file.equals(Path.of("-"));
     InputStream in = file == null || isStandardInput ? standardInput.get() : openFile(file);
     boolean isRegular = file != null && !isStandardInput && Files.isRegularFile(file);
     long size = file != null && isRegular ? Files.size(file) : 0;
-    if (!isChecked) {
+    if (!readTwice) {
       return new InputFile(in, () -> in, false, size);
     }
     if (file != null && isRegular) {
@@ -70,8 +70,8 @@ public final class InputFile implements Closeable {
       return new InputFile(
           channel, () -> Channels.newInputStream(channel.position(start)), true, size);
     }
-    byte[] start = in.readNBytes(MAX_CHECKED_BYTES);
-    return start.length < MAX_CHECKED_BYTES
+    byte[] start = in.readNBytes(MAX_BUFFERED_BYTES);
+    return start.length < MAX_BUFFERED_BYTES
         ? new InputFile(in, () -> new ByteArrayInputStream(start), true, start.length)
         : new InputFile(
             in, () -> new SequenceInputStream(new ByteArrayInputStream(start), in), false, 0);
@@ -93,7 +93,8 @@ public final class InputFile implements Closeable {
     } catch (NoSuchFileException e) {
       throw TransferException.failed("There is no file " + file + ".", "", e);
     } catch (IOException e) {
-      throw TransferException.failed(file + " cannot be read: " + TextFile.why(e) + ".", "", e);
+      throw TransferException.failed(
+          file + " cannot be read: " + TextFile.describeFailure(e) + ".", "", e);
     }
   }
 
@@ -104,11 +105,11 @@ public final class InputFile implements Closeable {
 
   public boolean isRdb() {
     InputStream in = content();
-    unread = in;
+    peeked = in;
     try {
       return RdbFileReader.isRdb(peek(in, RdbFileReader.HEADER_BYTES));
     } catch (IOException e) {
-      throw unreadable(e);
+      throw readFailure(e);
     }
   }
 
@@ -122,24 +123,24 @@ public final class InputFile implements Closeable {
 
   /** Returns the decompressed content from its start. */
   public InputStream content() {
-    InputStream begun = unread;
-    unread = null;
+    InputStream existing = peeked;
+    peeked = null;
     try {
-      return begun == null ? unpacked(fromStart.open()) : begun;
+      return existing == null ? decompress(fromStart.open()) : existing;
     } catch (IOException e) {
-      throw unreadable(e);
+      throw readFailure(e);
     }
   }
 
-  private InputStream unpacked(InputStream raw) throws IOException {
+  private InputStream decompress(InputStream raw) throws IOException {
     position = 0;
-    InputStream in = new BufferedInputStream(counted(raw));
+    InputStream in = new BufferedInputStream(countBytes(raw));
     return peek(in, 2).equals(ByteString.fromHex("1f8b"))
         ? new BufferedInputStream(new GZIPInputStream(in, BUFFER_BYTES))
         : in;
   }
 
-  private InputStream counted(InputStream raw) {
+  private InputStream countBytes(InputStream raw) {
     return new FilterInputStream(raw) {
       @Override
       public int read(byte[] into, int from, int wanted) throws IOException {
@@ -162,10 +163,10 @@ public final class InputFile implements Closeable {
     return ByteString.copyFrom(start);
   }
 
-  private static TransferException unreadable(IOException e) {
-    String why = e instanceof EOFException ? "it is cut off" : e.getMessage();
+  private static TransferException readFailure(IOException e) {
+    String detail = e instanceof EOFException ? "it is cut off" : e.getMessage();
     return TransferException.failed(
-        "The input cannot be read: " + why + ".", "Nothing was written.", e);
+        "The input cannot be read: " + detail + ".", "Nothing was written.", e);
   }
 
   @Override

@@ -14,15 +14,15 @@ import java.util.Objects;
 import java.util.function.Supplier;
 
 /** Opens temporary files for imported or exported Redis collections that do not fit in memory. */
-public record ScratchFiles(Path folder) implements Supplier<SeekableByteChannel> {
+public record ScratchFiles(Path directory) implements Supplier<SeekableByteChannel> {
   /**
    * Returns an instance for the system's temporary directory. Honors {@code TMPDIR}, which the JDK
    * ignores.
    */
   public static ScratchFiles ofSystem() {
-    String folder = System.getenv().getOrDefault("TMPDIR", "");
+    String directory = System.getenv().getOrDefault("TMPDIR", "");
     return new ScratchFiles(
-        Path.of(folder.isEmpty() ? System.getProperty("java.io.tmpdir") : folder));
+        Path.of(directory.isEmpty() ? System.getProperty("java.io.tmpdir") : directory));
   }
 
   /**
@@ -33,7 +33,7 @@ public record ScratchFiles(Path folder) implements Supplier<SeekableByteChannel>
   public SeekableByteChannel get() {
     try {
       return Files.newByteChannel(
-          Files.createTempFile(folder, "flotilla-value", null),
+          Files.createTempFile(directory, "flotilla-value", null),
           StandardOpenOption.READ,
           StandardOpenOption.WRITE,
           StandardOpenOption.DELETE_ON_CLOSE);
@@ -47,8 +47,8 @@ public record ScratchFiles(Path folder) implements Supplier<SeekableByteChannel>
         "The key %s needs a temporary file, which cannot be written: %s: %s."
             .formatted(
                 Refusals.printable(key.name()),
-                folder,
-                TextFile.why(Objects.requireNonNull(e.getCause()))),
+                directory,
+                TextFile.describeFailure(Objects.requireNonNull(e.getCause()))),
         "The copy is incomplete. Set TMPDIR to a folder with room for the largest collection.",
         e);
   }

@@ -25,11 +25,11 @@ final class ElementJson {
   private static final double MAX_EXACT_INTEGER = 0x1p53;
 
   private static final String EXPIRES_AT = "expires_at_millis";
-  private static final List<String> OF_VALUE = List.of("value", "value_base64");
-  private static final List<String> OF_FIELD =
+  private static final List<String> VALUE_PROPERTIES = List.of("value", "value_base64");
+  private static final List<String> FIELD_PROPERTIES =
       List.of("field", "field_base64", "value", "value_base64", EXPIRES_AT);
-  private static final List<String> OF_SCORED = List.of("member", "member_base64", "score");
-  private static final List<String> OF_ENTRY = List.of("id", "fields");
+  private static final List<String> SCORED_PROPERTIES = List.of("member", "member_base64", "score");
+  private static final List<String> ENTRY_PROPERTIES = List.of("id", "fields");
 
   private ElementJson() {}
 
@@ -49,7 +49,7 @@ final class ElementJson {
             putScore(put(array.addObject(), "member", member), score);
         case Element.Entry(Id id, List<Element.Field> fields) ->
             addAll(array.addObject().put("id", id.toString()).putArray("fields"), fields);
-        case Element.OfGroup ofGroup -> GroupJson.put(array.addObject(), ofGroup);
+        case Element.GroupElement ofGroup -> GroupJson.put(array.addObject(), ofGroup);
       }
     }
   }
@@ -88,7 +88,7 @@ final class ElementJson {
       throw new IllegalArgumentException(
           json.isMissingNode()
               ? "it has no " + name
-              : name + " is " + LineFields.kind(json) + ", not an array");
+              : name + " is " + LineFields.describeType(json) + ", not an array");
     }
     return elements;
   }
@@ -99,20 +99,20 @@ final class ElementJson {
         case VALUES -> {
           JsonNode object =
               json.isObject() ? json : JsonMapper.shared().createObjectNode().set("value", json);
-          yield new Element.Value(bytes(LineFields.known(object, OF_VALUE), "value"));
+          yield new Element.Value(bytes(LineFields.normalize(object, VALUE_PROPERTIES), "value"));
         }
         case FIELDS -> {
-          ObjectNode field = LineFields.known(json, OF_FIELD);
-          yield new Element.Field(bytes(field, "field"), bytes(field, "value"), deadline(field));
+          ObjectNode field = LineFields.normalize(json, FIELD_PROPERTIES);
+          yield new Element.Field(bytes(field, "field"), bytes(field, "value"), parseExpiry(field));
         }
         case SCORED -> {
-          ObjectNode scored = LineFields.known(json, OF_SCORED);
+          ObjectNode scored = LineFields.normalize(json, SCORED_PROPERTIES);
           yield new Element.Scored(bytes(scored, "member"), score(scored.path("score")));
         }
         case ENTRIES ->
-            GroupJson.isOfGroup(json)
+            GroupJson.isGroupElement(json)
                 ? GroupJson.parse(json)
-                : entry(LineFields.known(json, OF_ENTRY));
+                : entry(LineFields.normalize(json, ENTRY_PROPERTIES));
       };
     } catch (IllegalArgumentException e) {
       throw new IllegalArgumentException("%s[%d]: %s".formatted(name, index, e.getMessage()), e);
@@ -123,9 +123,9 @@ final class ElementJson {
     return ByteString.copyFrom(LineFields.bytes(object, name));
   }
 
-  private static long deadline(ObjectNode field) {
+  private static long parseExpiry(ObjectNode field) {
     OptionalLong millis = LineFields.number(field, EXPIRES_AT);
-    if (millis.orElse(Long.MAX_VALUE) < LineFields.LEAST_LIKELY_MILLIS) {
+    if (millis.orElse(Long.MAX_VALUE) < LineFields.MIN_PLAUSIBLE_MILLIS) {
       throw new IllegalArgumentException(
           EXPIRES_AT
               + " counts milliseconds since 1970; leave it out for a field that does not expire");
@@ -139,8 +139,9 @@ final class ElementJson {
     }
     // Parse the score from text, so that a number outside the range of doubles is rejected, as in
     // ZADD.
-    boolean isWritten = score.isString() || (score.isNumber() && !score.asString().contains("Inf"));
-    return Floats.parse(ByteString.copyFromUtf8(isWritten ? score.asString() : ""))
+    boolean isParsable =
+        score.isString() || (score.isNumber() && !score.asString().contains("Inf"));
+    return Floats.parse(ByteString.copyFromUtf8(isParsable ? score.asString() : ""))
         .orElseThrow(
             () -> new IllegalArgumentException("score is not a number such as 1.5 or \"-inf\""));
   }

@@ -24,9 +24,9 @@ final class ExportReader {
   /** A line length that fits the largest value with every byte escaped. */
   private static final int MAX_LINE_BYTES = 25 << 20;
 
-  private final ExportMarks marks = new ExportMarks();
+  private final ExportMarkers markers = new ExportMarkers();
   private final JsonParser parser;
-  private final boolean saysNoKeys;
+  private final boolean isLegacyEmptyExport;
   private boolean isEmpty = true;
   private int line = 1;
 
@@ -44,12 +44,12 @@ final class ExportReader {
 
   ExportReader(InputStream in) throws UnreadableException {
     try {
-      String noKeys = ExportMarks.OLD_NO_KEYS + "\n";
+      String noKeys = ExportMarkers.LEGACY_EMPTY_EXPORT + "\n";
       char[] start = new char[noKeys.length()];
       PushbackReader text =
           new PushbackReader(new TextLines(in, MAX_LINE_BYTES).reader(), start.length);
       int count = Math.max(0, text.read(start));
-      saysNoKeys = new String(start, 0, count).equals(noKeys);
+      isLegacyEmptyExport = new String(start, 0, count).equals(noKeys);
       text.unread(start, 0, count);
       parser =
           JsonMapper.shared()
@@ -85,20 +85,21 @@ final class ExportReader {
             null);
       }
       JsonNode value = parser.readValueAsTree();
-      marks.count(value);
+      markers.count(value);
       return Optional.of(value);
     } catch (JacksonException e) {
       if (e.getCause() instanceof IOException io) {
         throw unreadable(io);
       }
-      TokenStreamLocation at = e.getLocation() == null ? parser.currentLocation() : e.getLocation();
+      TokenStreamLocation location =
+          e.getLocation() == null ? parser.currentLocation() : e.getLocation();
       throw new UnreadableException(
           "Line %d is not JSON, or was cut off: %s (line %d, column %d)"
               .formatted(
-                  isInValue ? line : at.getLineNr(),
+                  isInValue ? line : location.getLineNr(),
                   OneLine.jsonProblem(e.getOriginalMessage()),
-                  at.getLineNr(),
-                  at.getColumnNr()),
+                  location.getLineNr(),
+                  location.getColumnNr()),
           e);
     }
   }
@@ -111,23 +112,23 @@ final class ExportReader {
    * Returns why the input read so far is not a complete export, or empty if it is complete or that
    * cannot be determined.
    */
-  Optional<String> whyIncomplete() {
-    return isEmpty && !saysNoKeys
+  Optional<String> incompleteReason() {
+    return isEmpty && !isLegacyEmptyExport
         ? Optional.of("it is empty, as the output of a failed export is")
-        : marks.problem();
+        : markers.problem();
   }
 
   /** Reads a whole input, and returns why it is not a complete export, if that is known. */
-  static Optional<String> whyIncomplete(InputStream in, LongConsumer linesRead) {
+  static Optional<String> incompleteReason(InputStream in, LongConsumer linesRead) {
     try {
       ExportReader reader = new ExportReader(in);
       try {
         while (reader.next().isPresent()) {
           linesRead.accept(reader.line());
         }
-        return reader.whyIncomplete();
+        return reader.incompleteReason();
       } catch (UnreadableException e) {
-        return Optional.ofNullable(e.getMessage()).filter(_ -> reader.marks.sawMarks());
+        return Optional.ofNullable(e.getMessage()).filter(_ -> reader.markers.sawMarkers());
       }
     } catch (UnreadableException e) {
       return Optional.empty(); // the import reports this error later

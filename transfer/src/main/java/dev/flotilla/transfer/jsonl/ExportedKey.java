@@ -9,7 +9,7 @@ import tools.jackson.databind.node.ObjectNode;
 /**
  * A line of {@code flotilla export} that holds a string key. Field names match the REST API: {@code
  * key} and {@code value} ({@code key_base64} and {@code value_base64} if not UTF-8), {@code
- * revision}, and {@code expires_at_millis} for a key that expires. {@link ExportMarks} adds two
+ * revision}, and {@code expires_at_millis} for a key that expires. {@link ExportMarkers} adds two
  * fields for detecting truncation.
  *
  * <p>The output of {@code flotilla scan} and {@code get} with {@code -o json}, which uses camel
@@ -32,8 +32,8 @@ record ExportedKey(byte[] key, byte[] value, long revision, OptionalLong expires
           "size",
           "type",
           "group",
-          ExportMarks.MARK,
-          ExportMarks.TOTAL);
+          ExportMarkers.MARK,
+          ExportMarkers.TOTAL);
 
   void writeFields(JsonGenerator line) {
     LineFields.write(line, "key", key);
@@ -49,7 +49,7 @@ record ExportedKey(byte[] key, byte[] value, long revision, OptionalLong expires
    * @throws IllegalArgumentException if the JSON is not an exported key
    */
   static ExportedKey parse(JsonNode json, long nowMillis) {
-    ObjectNode line = LineFields.known(json, FIELDS);
+    ObjectNode line = LineFields.normalize(json, FIELDS);
     byte[] key = LineFields.bytes(line, "key");
     if (line.has("size") && !line.has("value") && !line.has("value_base64")) {
       throw new IllegalArgumentException(

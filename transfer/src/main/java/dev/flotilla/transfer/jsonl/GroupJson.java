@@ -10,9 +10,9 @@ import tools.jackson.databind.node.ObjectNode;
  * form in an export. Invalid input causes an {@link IllegalArgumentException}.
  */
 final class GroupJson {
-  private static final List<String> OF_GROUP =
+  private static final List<String> GROUP_PROPERTIES =
       List.of("group", "group_base64", "last_id", "entries_read");
-  private static final List<String> OF_CONSUMER =
+  private static final List<String> CONSUMER_PROPERTIES =
       List.of(
           "group",
           "group_base64",
@@ -20,7 +20,7 @@ final class GroupJson {
           "consumer_base64",
           "seen_at_millis",
           "active_at_millis");
-  private static final List<String> OF_PENDING =
+  private static final List<String> PENDING_PROPERTIES =
       List.of(
           "group",
           "group_base64",
@@ -35,7 +35,7 @@ final class GroupJson {
 
   private GroupJson() {}
 
-  static void put(ObjectNode json, Element.OfGroup element) {
+  static void put(ObjectNode json, Element.GroupElement element) {
     LineFields.put(json, "group", element.group().toByteArray());
     switch (element) {
       case Element.Group group -> {
@@ -62,7 +62,7 @@ final class GroupJson {
     }
   }
 
-  static boolean isOfGroup(JsonNode json) {
+  static boolean isGroupElement(JsonNode json) {
     return has(json, "group");
   }
 
@@ -72,7 +72,7 @@ final class GroupJson {
 
   static Element parse(JsonNode json) {
     if (json.has("pending")) {
-      ObjectNode pending = LineFields.known(json, OF_PENDING);
+      ObjectNode pending = LineFields.normalize(json, PENDING_PROPERTIES);
       return new Element.Pending(
           ElementJson.bytes(pending, "group"),
           ElementJson.id(pending, "pending"),
@@ -81,14 +81,14 @@ final class GroupJson {
           LineFields.number(pending, "deliveries").orElse(1));
     }
     if (has(json, "consumer")) {
-      ObjectNode consumer = LineFields.known(json, OF_CONSUMER);
+      ObjectNode consumer = LineFields.normalize(json, CONSUMER_PROPERTIES);
       return new Element.Consumer(
           ElementJson.bytes(consumer, "group"),
           ElementJson.bytes(consumer, "consumer"),
           LineFields.number(consumer, "seen_at_millis").orElse(0),
           LineFields.number(consumer, "active_at_millis").orElse(NONE));
     }
-    ObjectNode group = LineFields.known(json, OF_GROUP);
+    ObjectNode group = LineFields.normalize(json, GROUP_PROPERTIES);
     return new Element.Group(
         ElementJson.bytes(group, "group"),
         ElementJson.id(group, "last_id"),

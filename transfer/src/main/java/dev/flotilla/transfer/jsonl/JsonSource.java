@@ -29,24 +29,24 @@ public final class JsonSource implements KeySource {
 
   private final InputFile input;
   private final ExportReader reader;
-  private final boolean mayBePartial;
+  private final boolean allowPartial;
   private final LongSupplier clockMillis;
   private final CopyReport report;
   private final BiConsumer<Integer, String> lineWarnings;
 
   /** The most recent line of a collection that continues on further lines, otherwise null. */
-  private @Nullable ExportedPiece unfinished;
+  private @Nullable ExportedChunk unfinished;
 
   private int firstLine;
 
   public JsonSource(
       InputFile input,
-      boolean mayBePartial,
+      boolean allowPartial,
       LongSupplier clockMillis,
       CopyReport report,
       BiConsumer<Integer, String> lineWarnings) {
     this.input = input;
-    this.mayBePartial = mayBePartial;
+    this.allowPartial = allowPartial;
     this.clockMillis = clockMillis;
     this.report = report;
     this.lineWarnings = lineWarnings;
@@ -61,16 +61,16 @@ public final class JsonSource implements KeySource {
   public static void check(InputFile input, CopyProgress progress) {
     Optional<String> problem =
         input.isRepeatable()
-            ? ExportReader.whyIncomplete(
+            ? ExportReader.incompleteReason(
                 input.content(), lines -> progress.update(lines, input.fractionRead()))
             : Optional.empty();
     if (problem.isPresent()) {
       throw TransferException.failed(
-          incomplete(problem.get()), "Nothing was written." + PARTIAL_ADVICE);
+          incompleteMessage(problem.get()), "Nothing was written." + PARTIAL_ADVICE);
     }
   }
 
-  private static String incomplete(String problem) {
+  private static String incompleteMessage(String problem) {
     return "The export is incomplete: " + problem + ".";
   }
 
@@ -82,7 +82,7 @@ public final class JsonSource implements KeySource {
   @Override
   public @Nullable SourceKey next() {
     while (true) {
-      readFurtherLines(null, _ -> {});
+      readRemainingLines(null, _ -> {});
       JsonNode line = nextLine();
       if (line == null) {
         return null;
@@ -90,7 +90,8 @@ public final class JsonSource implements KeySource {
       firstLine = reader.line();
       long now = clockMillis.getAsLong();
       SourceKey key =
-          parse(() -> ExportedPiece.isPiece(line) ? collection(line, now) : string(line, now));
+          parse(() ->
+              ExportedChunk.isChunk(line) ? parseCollection(line, now) : parseString(line, now));
       if (key.expiresAtMillis() == 0 || key.expiresAtMillis() > now) {
         return key;
       }
@@ -98,7 +99,7 @@ public final class JsonSource implements KeySource {
     }
   }
 
-  private SourceKey string(JsonNode line, long now) {
+  private SourceKey parseString(JsonNode line, long now) {
     ExportedKey key = ExportedKey.parse(line, now);
     return new SourceKey(
         ByteString.copyFrom(key.key()),
@@ -109,8 +110,8 @@ public final class JsonSource implements KeySource {
         SourceKey.Value.ofString(UnsafeByteOperations.unsafeWrap(key.value())));
   }
 
-  private SourceKey collection(JsonNode line, long now) {
-    ExportedPiece first = ExportedPiece.parse(line, now);
+  private SourceKey parseCollection(JsonNode line, long now) {
+    ExportedChunk first = ExportedChunk.parse(line, now);
     if (first.offset() != 0) {
       throw new IllegalArgumentException(
           "it has the offset %d, and the lines of its key with the elements before are missing"
@@ -125,43 +126,43 @@ public final class JsonSource implements KeySource {
         firstLine,
         elements -> {
           first.elements().forEach(elements);
-          return readFurtherLines(first.header(), elements);
+          return readRemainingLines(first.header(), elements);
         });
   }
 
   /**
    * Reads the remaining lines of the current collection, and returns the header from its last line.
    */
-  private @Nullable CollectionHeader readFurtherLines(
+  private @Nullable CollectionHeader readRemainingLines(
       @Nullable CollectionHeader firstHeader, Consumer<Element> elements) {
     CollectionHeader header = firstHeader;
-    for (ExportedPiece previous = unfinished; previous != null; previous = unfinished) {
+    for (ExportedChunk previous = unfinished; previous != null; previous = unfinished) {
       unfinished = null;
       JsonNode line = nextLine();
       if (line == null) {
         break;
       }
-      ExportedPiece piece =
-          ExportedPiece.isPiece(line) ? parse(() -> ExportedPiece.parse(line, 0)) : null;
+      ExportedChunk chunk =
+          ExportedChunk.isChunk(line) ? parse(() -> ExportedChunk.parse(line, 0)) : null;
       long offset = previous.offset() + previous.elements().size();
-      if (piece == null
-          || !piece.key().equals(previous.key())
-          || piece.type() != previous.type()
-          || piece.offset() != offset) {
+      if (chunk == null
+          || !chunk.key().equals(previous.key())
+          || chunk.type() != previous.type()
+          || chunk.offset() != offset) {
         throw damaged(
             "Line %d does not continue the %s of line %d at the offset %d"
                 .formatted(reader.line(), previous.type().redisName(), firstLine, offset),
             null);
       }
-      unfinished = piece.more() ? piece : null;
-      piece.elements().forEach(elements);
-      header = piece.header();
+      unfinished = chunk.more() ? chunk : null;
+      chunk.elements().forEach(elements);
+      header = chunk.header();
     }
     return header;
   }
 
   private long expiry(OptionalLong given) {
-    if (given.orElse(Long.MAX_VALUE) < LineFields.LEAST_LIKELY_MILLIS) {
+    if (given.orElse(Long.MAX_VALUE) < LineFields.MIN_PLAUSIBLE_MILLIS) {
       lineWarnings.accept(
           firstLine,
           "The key has expired, because expires_at_millis counts milliseconds since 1970."
@@ -173,17 +174,17 @@ public final class JsonSource implements KeySource {
   private @Nullable JsonNode nextLine() {
     try {
       for (Optional<JsonNode> next = reader.next(); next.isPresent(); next = reader.next()) {
-        if (!ExportMarks.isEmptyExport(next.get())) {
+        if (!ExportMarkers.isEmptyExport(next.get())) {
           return next.get();
         }
       }
     } catch (ExportReader.UnreadableException e) {
       throw damaged(String.valueOf(e.getMessage()), e);
     }
-    Optional<String> problem = reader.whyIncomplete();
-    if (problem.isPresent() && !mayBePartial) {
+    Optional<String> problem = reader.incompleteReason();
+    if (problem.isPresent() && !allowPartial) {
       throw new DamagedInputException(
-          incomplete(problem.get()),
+          incompleteMessage(problem.get()),
           () -> "Its %,d keys are written.".formatted(report.written()) + PARTIAL_ADVICE,
           null);
     }

@@ -24,25 +24,25 @@ import org.jspecify.annotations.Nullable;
 public final class JsonTarget implements KeyTarget {
   private static final int BUFFER_BYTES = 64 << 10;
 
-  private final ExportMarks.Writer out;
+  private final ExportMarkers.Writer out;
   private final CopyReport report;
 
   // The elements of the current line, their size, and the number of the key's earlier elements.
-  private final List<Element> piece = new ArrayList<>();
-  private long pieceBytes;
+  private final List<Element> chunk = new ArrayList<>();
+  private long chunkBytes;
   private long offset;
 
   public JsonTarget(PrintStream out, CopyReport report) {
     this.out =
-        new ExportMarks.Writer(
+        new ExportMarkers.Writer(
             new BufferedOutputStream(new ExportOutput(out, report), BUFFER_BYTES));
     this.report = report;
   }
 
   @Override
   public void write(SourceKey key) {
-    piece.clear();
-    pieceBytes = 0;
+    chunk.clear();
+    chunkBytes = 0;
     offset = 0;
     CollectionHeader header = key.value().read(element -> add(key, element));
     printLine(key, false, header);
@@ -50,12 +50,12 @@ public final class JsonTarget implements KeyTarget {
   }
 
   private void add(SourceKey key, Element element) {
-    if (piece.size() == Element.MAX_IN_PIECE
-        || (!piece.isEmpty() && pieceBytes + element.bytes() > Element.MAX_PIECE_BYTES)) {
+    if (chunk.size() == Element.MAX_CHUNK_ELEMENTS
+        || (!chunk.isEmpty() && chunkBytes + element.bytes() > Element.MAX_CHUNK_BYTES)) {
       printLine(key, true, null);
     }
-    piece.add(element);
-    pieceBytes += element.bytes();
+    chunk.add(element);
+    chunkBytes += element.bytes();
   }
 
   private void printLine(SourceKey key, boolean more, @Nullable CollectionHeader header) {
@@ -63,19 +63,19 @@ public final class JsonTarget implements KeyTarget {
         key.expiresAtMillis() == 0 ? OptionalLong.empty() : OptionalLong.of(key.expiresAtMillis());
     try {
       if (key.type() == KeyType.STRING) {
-        byte[] value = ((Element.Value) piece.getFirst()).value().toByteArray();
+        byte[] value = ((Element.Value) chunk.getFirst()).value().toByteArray();
         out.add(new ExportedKey(key.name().toByteArray(), value, key.revision(), expiry));
       } else {
         out.add(
-            new ExportedPiece(
-                key.name(), key.type(), offset, more, piece, header, key.revision(), expiry));
+            new ExportedChunk(
+                key.name(), key.type(), offset, more, chunk, header, key.revision(), expiry));
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    offset += piece.size();
-    piece.clear();
-    pieceBytes = 0;
+    offset += chunk.size();
+    chunk.clear();
+    chunkBytes = 0;
   }
 
   @Override

@@ -24,9 +24,9 @@ final class LineFields {
    * The threshold below which a timestamp was probably given in seconds by mistake. The value is in
    * 1973 as milliseconds, and in the year 5138 as seconds.
    */
-  static final long LEAST_LIKELY_MILLIS = 100_000_000_000L;
+  static final long MIN_PLAUSIBLE_MILLIS = 100_000_000_000L;
 
-  private static final Map<String, String> SPELLINGS =
+  private static final Map<String, String> ALIASES =
       Map.of(
           "keyBase64", "key_base64",
           "valueBase64", "value_base64",
@@ -57,13 +57,13 @@ final class LineFields {
    * Returns a copy of the object with canonical field names, and rejects unknown or duplicate
    * fields.
    */
-  static ObjectNode known(JsonNode json, List<String> names) {
+  static ObjectNode normalize(JsonNode json, List<String> names) {
     if (!json.isObject()) {
-      throw new IllegalArgumentException("expected an object, found " + kind(json));
+      throw new IllegalArgumentException("expected an object, found " + describeType(json));
     }
     ObjectNode line = JsonMapper.shared().createObjectNode();
     for (Map.Entry<String, JsonNode> field : json.properties()) {
-      String name = SPELLINGS.getOrDefault(field.getKey(), field.getKey());
+      String name = ALIASES.getOrDefault(field.getKey(), field.getKey());
       if (!names.contains(name) && (json.has("op") || json.has("ops"))) {
         throw new IllegalArgumentException(
             "it has an operation, which flotilla batch --json and flotilla txn read");
@@ -71,8 +71,8 @@ final class LineFields {
       if (!names.contains(name)) {
         throw new IllegalArgumentException(
             "there is no field "
-                + OneLine.printable(OneLine.shortened(name))
-                + DidYouMean.hint(OneLine.shortened(name), names));
+                + OneLine.printable(OneLine.abbreviate(name))
+                + DidYouMean.hint(OneLine.abbreviate(name), names));
       }
       if (line.replace(name, field.getValue()) != null) {
         throw new IllegalArgumentException(name + " is given twice");
@@ -147,12 +147,13 @@ final class LineFields {
   static String text(ObjectNode line, String name) {
     JsonNode text = line.path(name);
     if (!text.isString()) {
-      throw new IllegalArgumentException(name + " is " + kind(text) + ", not a string in quotes");
+      throw new IllegalArgumentException(
+          name + " is " + describeType(text) + ", not a string in quotes");
     }
     return text.stringValue();
   }
 
-  static String kind(JsonNode json) {
+  static String describeType(JsonNode json) {
     return switch (json.getNodeType()) {
       case NUMBER -> "a number";
       case STRING -> "a string";

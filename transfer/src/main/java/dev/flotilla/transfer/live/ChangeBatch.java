@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * Redis migration.
  */
 public final class ChangeBatch {
-  static final String LOST = "Notifications were lost";
+  static final String NOTIFICATIONS_LOST = "Notifications were lost";
 
   /**
    * The changed keys. A value is true if the changes left a stream's existing entries intact, apart
@@ -21,22 +21,22 @@ public final class ChangeBatch {
    * The reason why this batch may be missing changes, so that a full comparison is needed, or null
    * if it is complete.
    */
-  @Nullable String loss;
+  @Nullable String lossReason;
 
   /** Whether a client has changed a key. Expiry does not count. */
   boolean hasWrites;
 
-  private long room;
+  private long remainingBytes;
 
   ChangeBatch(long maxBytes) {
-    this.room = maxBytes;
+    this.remainingBytes = maxBytes;
   }
 
   void add(DatabaseKey key, boolean hasExpired, boolean keepsOldEntries) {
     hasWrites |= !hasExpired;
-    room -= keys.containsKey(key) ? 0 : key.heapBytes();
-    if (room < 0) {
-      loss = "More keys changed at once than fit in memory";
+    remainingBytes -= keys.containsKey(key) ? 0 : key.heapBytes();
+    if (remainingBytes < 0) {
+      lossReason = "More keys changed at once than fit in memory";
     } else {
       keys.merge(key, keepsOldEntries, Boolean::logicalAnd);
     }

@@ -14,7 +14,7 @@ public interface ChangeFeed extends AutoCloseable {
    * Returns why this feed could miss changes without noticing, as a clause for a message, or empty
    * if it cannot.
    */
-  default Optional<String> blindSpot() {
+  default Optional<String> unreliableReason() {
     return Optional.empty();
   }
 

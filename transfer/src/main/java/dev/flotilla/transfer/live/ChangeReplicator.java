@@ -35,7 +35,7 @@ final class ChangeReplicator implements AutoCloseable {
   private final TargetChanges targetChanges;
   private final boolean prunes;
   private final MigrationHost host;
-  private final BiConsumer<DatabaseKey, String> omitted;
+  private final BiConsumer<DatabaseKey, String> omissionListener;
   private final Set<DatabaseKey> streamsWithGroups = new LinkedHashSet<>();
   private final Set<Integer> usedDatabases = new HashSet<>();
   private List<Integer> sourceDatabases = List.of();
@@ -44,21 +44,21 @@ final class ChangeReplicator implements AutoCloseable {
    * The keys that differed after a change in the target. Each is blamed on another writer, unless
    * the source's next batch of changes includes it.
    */
-  private final Set<DatabaseKey> suspects = new LinkedHashSet<>();
+  private final Set<DatabaseKey> suspectedTargetWrites = new LinkedHashSet<>();
 
   /**
    * The number of keys that legitimately exist only in the target, once a comparison with no
    * earlier missed changes has counted them.
    */
-  private OptionalLong ownKeys = OptionalLong.empty();
+  private OptionalLong targetOnlyKeys = OptionalLong.empty();
 
   private boolean hasEverLostChanges;
   private boolean hasSkippedChanges;
   private long streamBytes;
   private long maxBytes;
-  private Findings found;
+  private Findings findings;
   private State state = State.UNVERIFIED;
-  private @Nullable String whyUnverifiable;
+  private @Nullable String unverifiableReason;
   private boolean hasLostChanges;
   private int failedVerifications;
   private long changes;
@@ -69,15 +69,15 @@ final class ChangeReplicator implements AutoCloseable {
       ChangeFeed feed,
       boolean prunes,
       MigrationHost host,
-      BiConsumer<DatabaseKey, String> omitted) {
+      BiConsumer<DatabaseKey, String> omissionListener) {
     this.copy = copy;
     this.feed = feed;
     this.prunes = prunes;
     this.host = host;
-    this.omitted = omitted;
+    this.omissionListener = omissionListener;
     this.dirty = new DirtyKeys(copy, host::nanoTime);
     this.targetChanges = new TargetChanges(copy.target, copy.scope);
-    this.found = new Findings(omitted);
+    this.findings = new Findings(omissionListener);
   }
 
   /**
@@ -88,9 +88,9 @@ final class ChangeReplicator implements AutoCloseable {
   void subscribe(long maxBytes) {
     this.maxBytes = maxBytes;
     feed.subscribe(maxBytes);
-    copy.lists.setLimit(maxBytes / 2);
+    copy.listHashes.setLimit(maxBytes / 2);
     if (!prunes && !feed.equals(ChangeFeed.NONE)) {
-      copy.copiedNames.start(maxBytes / 2);
+      copy.copiedNames.allocate(maxBytes / 2);
     }
   }
 
@@ -98,8 +98,8 @@ final class ChangeReplicator implements AutoCloseable {
     return feed;
   }
 
-  Findings found() {
-    return found;
+  Findings findings() {
+    return findings;
   }
 
   long changes() {
@@ -107,19 +107,19 @@ final class ChangeReplicator implements AutoCloseable {
   }
 
   long deletedKeys() {
-    return deletedEarlier + found.deleted;
+    return deletedEarlier + findings.deleted;
   }
 
   /**
    * Returns why this shard cannot be verified while the application writes, as a clause for a
    * message.
    */
-  Optional<String> whyUnverifiable() {
-    return Optional.ofNullable(whyUnverifiable).or(feed::blindSpot);
+  Optional<String> unverifiableReason() {
+    return Optional.ofNullable(unverifiableReason).or(feed::unreliableReason);
   }
 
-  void forgoVerification(String why) {
-    whyUnverifiable = why;
+  void disableVerification(String reason) {
+    unverifiableReason = reason;
     feed.ignoreStatistics();
     stopTracking();
   }
@@ -130,13 +130,13 @@ final class ChangeReplicator implements AutoCloseable {
    */
   private void stopTracking() {
     targetChanges.close();
-    copy.lists.clear();
+    copy.listHashes.clear();
   }
 
   boolean isVerified() {
     return state == State.VERIFIED
-        && whyUnverifiable().isEmpty()
-        && found.omittedKeys() == found.omissions.size();
+        && unverifiableReason().isEmpty()
+        && findings.omittedKeys() == findings.omissions.size();
   }
 
   /**
@@ -144,7 +144,7 @@ final class ChangeReplicator implements AutoCloseable {
    * verification is impossible, because that shortens the final comparison.
    */
   boolean needsComparison() {
-    return hasLostChanges || (state != State.VERIFIED && whyUnverifiable().isEmpty());
+    return hasLostChanges || (state != State.VERIFIED && unverifiableReason().isEmpty());
   }
 
   /**
@@ -156,47 +156,48 @@ final class ChangeReplicator implements AutoCloseable {
       copy.failovers.pollIfDue();
     }
     ChangeBatch batch =
-        copy.retrying(() -> {
+        copy.withRetries(() -> {
           if (upToNow) {
             copy.source.awaitAcknowledgedWrites();
           }
           return feed.take(upToNow);
         });
     batch.keys.forEach(dirty::add);
-    reportSuspects(batch);
+    reportTargetWrites(batch);
     changes += batch.keys.size();
-    if (batch.loss != null) {
-      lose(batch.loss);
+    if (batch.lossReason != null) {
+      onChangesLost(batch.lossReason);
       // A pending key that a restarted source lacks was lost, not deleted, so its copy must be
       // kept.
-      if (!copy.hasKeptItsData(copy.state())) {
+      if (!copy.hasSameDataset(copy.state())) {
         dirty.clear();
       }
     }
-    if (whyUnverifiable().isPresent()) {
+    if (unverifiableReason().isPresent()) {
       stopTracking();
     }
-    ChangeBatch foreign = copy.retrying(() -> targetChanges.take(upToNow));
-    if (foreign.loss != null) {
-      lose(foreign.loss);
-    } else if (!foreign.keys.isEmpty()) {
-      recheckInAllDatabases(foreign.keys.keySet().stream().map(DatabaseKey::name).toList());
+    ChangeBatch targetBatch = copy.withRetries(() -> targetChanges.take(upToNow));
+    if (targetBatch.lossReason != null) {
+      onChangesLost(targetBatch.lossReason);
+    } else if (!targetBatch.keys.isEmpty()) {
+      recheckInAllDatabases(targetBatch.keys.keySet().stream().map(DatabaseKey::name).toList());
     }
     return batch.hasWrites;
   }
 
-  private void reportSuspects(ChangeBatch sourceChanges) {
-    suspects.removeAll(sourceChanges.keys.keySet());
-    if (!suspects.isEmpty() && sourceChanges.loss == null) {
-      if (found.repaired == 0) {
-        host.problem(
+  private void reportTargetWrites(ChangeBatch sourceChanges) {
+    suspectedTargetWrites.removeAll(sourceChanges.keys.keySet());
+    if (!suspectedTargetWrites.isEmpty() && sourceChanges.lossReason == null) {
+      if (findings.repaired == 0) {
+        host.printProblem(
             "warning: %s was changed or evicted in %s, and is copied again. Let no program write there yet."
                 .formatted(
-                    MigrationReport.describe(suspects.iterator().next()), copy.target.name()));
+                    MigrationReport.describe(suspectedTargetWrites.iterator().next()),
+                    copy.target.name()));
       }
-      found.repaired += suspects.size();
+      findings.repaired += suspectedTargetWrites.size();
     }
-    suspects.clear();
+    suspectedTargetWrites.clear();
   }
 
   /**
@@ -210,11 +211,11 @@ final class ChangeReplicator implements AutoCloseable {
             .anyMatch(key -> copy.copiedNames.contains(key.database(), key.name()))
         || (hasEverLostChanges
             && last.extraKeys()
-                > ownKeys.orElse(copy.copiedNames.isComplete() ? Long.MAX_VALUE : 0));
+                > targetOnlyKeys.orElse(copy.copiedNames.isComplete() ? Long.MAX_VALUE : 0));
   }
 
   boolean hasSeenAllChanges() {
-    return !hasEverLostChanges && !hasSkippedChanges && whyUnverifiable().isEmpty();
+    return !hasEverLostChanges && !hasSkippedChanges && unverifiableReason().isEmpty();
   }
 
   /** Discards the pending changes before a full comparison. Deletions may be among them. */
@@ -224,9 +225,9 @@ final class ChangeReplicator implements AutoCloseable {
     feed.skipToNow();
   }
 
-  private void lose(String cause) {
+  private void onChangesLost(String cause) {
     if (!hasLostChanges) {
-      host.problem(cause + ", so all keys are compared.");
+      host.printProblem(cause + ", so all keys are compared.");
     }
     hasLostChanges = true;
     hasEverLostChanges = true;
@@ -236,61 +237,62 @@ final class ChangeReplicator implements AutoCloseable {
 
   void repair(boolean includesDeferred) throws InterruptedException {
     dirty.repair(
-        found,
-        whyUnverifiable().isEmpty() && (state == State.VERIFYING || state == State.VERIFIED),
+        findings,
+        unverifiableReason().isEmpty() && (state == State.VERIFYING || state == State.VERIFIED),
         includesDeferred);
   }
 
   /** Compares all keys while the application writes. Missed changes abort the verification. */
-  void compareAll(KeyspacePass.Observer between) throws InterruptedException {
-    if (whyUnverifiable().isEmpty()
-        && !copy.retrying(() -> targetChanges.subscribe(maxBytes / 2))) {
-      forgoVerification(
+  void compareAll(KeyspacePass.Observer observer) throws InterruptedException {
+    if (unverifiableReason().isEmpty()
+        && !copy.withRetries(() -> targetChanges.subscribe(maxBytes / 2))) {
+      disableVerification(
           copy.target.name()
               + " refuses CLIENT TRACKING, which would show other programs' writes to it");
     }
-    copy.lists.clear();
-    deletedEarlier += found.deleted;
-    found = new Findings(omitted);
+    copy.listHashes.clear();
+    deletedEarlier += findings.deleted;
+    findings = new Findings(omissionListener);
     state = State.VERIFYING;
     hasLostChanges = false;
     streamsWithGroups.clear();
     streamBytes = 0;
-    suspects.clear();
-    sourceDatabases = copy.retrying(() -> copy.source.databases(copy.source.state()));
-    copy.onRead(this::remember);
-    copy.retrying(() -> copy.source.awaitMaster(host)).ifPresent(found.doubts::add);
-    KeyspacePass pass = new KeyspacePass(copy, found, prunes);
-    boolean isComplete = pass.compareAll(copy.beginScan(), new Verification(between));
-    pass.inspect();
-    if (isComplete && state == State.VERIFYING && found.doubts.isEmpty()) {
+    suspectedTargetWrites.clear();
+    sourceDatabases = copy.withRetries(() -> copy.source.databases(copy.source.state()));
+    copy.onRead(this::onKeyRead);
+    copy.withRetries(() -> copy.source.awaitMaster(host)).ifPresent(findings.sourceProblems::add);
+    KeyspacePass pass = new KeyspacePass(copy, findings, prunes);
+    boolean isComplete = pass.compareAll(copy.beginScan(), new Verification(observer));
+    pass.inspectSource();
+    if (isComplete && state == State.VERIFYING && findings.sourceProblems.isEmpty()) {
       state = State.VERIFIED;
       failedVerifications = 0;
       if (!hasEverLostChanges) {
-        ownKeys = OptionalLong.of(found.extraKeys());
+        targetOnlyKeys = OptionalLong.of(findings.extraKeys());
       }
       return;
     }
     state = State.UNVERIFIED;
-    if (whyUnverifiable().isEmpty() && !found.doubts.isEmpty() && !hasLostChanges) {
-      found.doubts.forEach(doubt -> host.problem("warning: " + doubt));
-      forgoVerification("the comparison may have missed keys of the source");
-    } else if (whyUnverifiable().isEmpty() && ++failedVerifications == MAX_FAILED_VERIFICATIONS) {
-      forgoVerification("changes were missed during each comparison");
+    if (unverifiableReason().isEmpty() && !findings.sourceProblems.isEmpty() && !hasLostChanges) {
+      findings.sourceProblems.forEach(problem -> host.printProblem("warning: " + problem));
+      disableVerification("the comparison may have missed keys of the source");
+    } else if (unverifiableReason().isEmpty()
+        && ++failedVerifications == MAX_FAILED_VERIFICATIONS) {
+      disableVerification("changes were missed during each comparison");
     }
   }
 
-  private void remember(int database, RespKey read) {
+  private void onKeyRead(int database, RespKey read) {
     usedDatabases.add(database);
-    if (whyUnverifiable != null || (!read.hasGroups() && streamsWithGroups.isEmpty())) {
+    if (unverifiableReason != null || (!read.hasConsumerGroups() && streamsWithGroups.isEmpty())) {
       return;
     }
     DatabaseKey key = new DatabaseKey(database, read.name());
-    if (read.hasGroups() ? streamsWithGroups.add(key) : streamsWithGroups.remove(key)) {
-      streamBytes += read.hasGroups() ? key.heapBytes() : -key.heapBytes();
+    if (read.hasConsumerGroups() ? streamsWithGroups.add(key) : streamsWithGroups.remove(key)) {
+      streamBytes += read.hasConsumerGroups() ? key.heapBytes() : -key.heapBytes();
     }
     if (streamBytes > maxBytes / 2) {
-      forgoVerification("too many streams have consumer groups");
+      disableVerification("too many streams have consumer groups");
     }
   }
 
@@ -308,9 +310,9 @@ final class ChangeReplicator implements AutoCloseable {
 
   /** Rechecks the differences that were found while the application was writing. */
   void recheckFindings() throws InterruptedException {
-    found.omissions.keySet().forEach(key -> dirty.add(key, false));
-    Map<Integer, List<ByteString>> extras = DatabaseKey.byDatabase(found.extras);
-    found.extras.clear();
+    findings.omissions.keySet().forEach(key -> dirty.add(key, false));
+    Map<Integer, List<ByteString>> extras = DatabaseKey.byDatabase(findings.extras);
+    findings.extras.clear();
     for (Map.Entry<Integer, List<ByteString>> database : extras.entrySet()) {
       recheck(database.getKey(), database.getValue());
     }
@@ -319,7 +321,7 @@ final class ChangeReplicator implements AutoCloseable {
   private void recheckInAllDatabases(List<ByteString> names) throws InterruptedException {
     for (int database : copy.scope.databasesBelow(copy.target.databases())) {
       if (usedDatabases.contains(database)
-          || !copy.retrying(() -> copy.target.server().in(database).ask("DBSIZE"))
+          || !copy.withRetries(() -> copy.target.server().inDatabase(database).tryCall("DBSIZE"))
               .equals(Reply.ZERO)) {
         recheck(database, names);
       }
@@ -331,22 +333,23 @@ final class ChangeReplicator implements AutoCloseable {
    * from the target only if pruning is enabled.
    */
   private void recheck(int database, List<ByteString> names) throws InterruptedException {
-    KeyspacePass pass = new KeyspacePass(copy, found, prunes);
-    names.forEach(name -> copy.lists.remove(new DatabaseKey(database, name)));
+    KeyspacePass pass = new KeyspacePass(copy, findings, prunes);
+    names.forEach(name -> copy.listHashes.remove(new DatabaseKey(database, name)));
     boolean sourceHasDatabase = sourceDatabases.contains(database);
     copy.inBatches(
         names,
         batch -> {
-          List<ByteString> differing = sourceHasDatabase ? copy.differing(database, batch) : batch;
+          List<ByteString> differing =
+              sourceHasDatabase ? copy.findDiffering(database, batch) : batch;
           List<ByteString> absent =
               sourceHasDatabase ? pass.absentInSource(database, differing) : differing;
-          pass.handleExtras(database, absent);
+          pass.handleTargetOnlyKeys(database, absent);
           Set<ByteString> extras = Set.copyOf(absent);
           for (ByteString name : differing) {
             DatabaseKey key = new DatabaseKey(database, name);
             if (!extras.contains(name)) {
               if (!dirty.contains(key)) {
-                suspects.add(key);
+                suspectedTargetWrites.add(key);
               }
               dirty.add(key, false);
             }
@@ -363,24 +366,24 @@ final class ChangeReplicator implements AutoCloseable {
   }
 
   private final class Verification implements KeyspacePass.Observer {
-    private final KeyspacePass.Observer between;
+    private final KeyspacePass.Observer observer;
     private final long changesBefore = changes;
 
-    Verification(KeyspacePass.Observer between) {
-      this.between = between;
+    Verification(KeyspacePass.Observer observer) {
+      this.observer = observer;
     }
 
     @Override
-    public boolean advanced(int sourceKeys, int targetKeys) throws InterruptedException {
-      if (dirty.size() > Findings.MAX_REMEMBERED) {
+    public boolean onBatch(int sourceKeys, int targetKeys) throws InterruptedException {
+      if (dirty.size() > Findings.MAX_TRACKED_KEYS) {
         repair(false);
       }
-      return between.advanced(sourceKeys, targetKeys)
-          && (state == State.VERIFYING || whyUnverifiable().isPresent());
+      return observer.onBatch(sourceKeys, targetKeys)
+          && (state == State.VERIFYING || unverifiableReason().isPresent());
     }
 
     @Override
-    public boolean takesOver(int database, List<ByteString> differing) {
+    public boolean deferRepair(int database, List<ByteString> differing) {
       differing.forEach(name -> dirty.add(new DatabaseKey(database, name), false));
       return true;
     }

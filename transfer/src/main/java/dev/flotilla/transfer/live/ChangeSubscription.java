@@ -35,7 +35,7 @@ final class ChangeSubscription implements AutoCloseable {
     this.maxBytes = maxBytes;
     this.parser = parser;
     this.batch = new ChangeBatch(maxBytes);
-    link.waitWithoutTimeout();
+    link.disableReadTimeout();
     Thread.ofPlatform().daemon().name("redis-changes").start(this::listen);
   }
 
@@ -55,8 +55,8 @@ final class ChangeSubscription implements AutoCloseable {
   private synchronized void handle(Reply reply) {
     if (reply instanceof Reply.Array message && message.items().size() > 2) {
       parser.accept(message.items(), batch);
-    } else if (reply.equals(RedisLink.NO_ROOM)) {
-      batch.loss = ChangeBatch.LOST;
+    } else if (reply.equals(RedisLink.REPLY_TOO_LARGE)) {
+      batch.lossReason = ChangeBatch.NOTIFICATIONS_LOST;
     } else {
       pongs.release();
     }

@@ -20,7 +20,7 @@ record CommandCounters(Map<String, Long> calls) {
 
   static CommandCounters of(RedisEndpoint server) {
     Map<String, Long> calls = new TreeMap<>();
-    RedisReplies.infoFields(server.ask("INFO", "commandstats"))
+    RedisReplies.infoFields(server.tryCall("INFO", "commandstats"))
         .forEach((field, value) -> {
           Matcher count = CALLS.matcher(value);
           if (field.startsWith(PREFIX) && count.find()) {
@@ -34,7 +34,7 @@ record CommandCounters(Map<String, Long> calls) {
    * Returns a matching command that has run since {@code earlier}, or CONFIG RESETSTAT if a reset
    * may have hidden one.
    */
-  Optional<String> ranSince(CommandCounters earlier, Pattern commands) {
+  Optional<String> findCommandSince(CommandCounters earlier, Pattern commands) {
     // The earlier INFO call was counted after its reply, so the INFO count must have risen unless
     // there was a reset.
     if (earlier.calls.entrySet().stream()
@@ -44,7 +44,7 @@ record CommandCounters(Map<String, Long> calls) {
       return Optional.of("CONFIG RESETSTAT");
     }
     return calls.entrySet().stream()
-        .filter(now -> now.getValue() > earlier.calls.getOrDefault(now.getKey(), 0L))
+        .filter(current -> current.getValue() > earlier.calls.getOrDefault(current.getKey(), 0L))
         .map(Map.Entry::getKey)
         .filter(commands.asMatchPredicate())
         .findFirst()

@@ -14,7 +14,7 @@ final class CopiedNames {
 
   private int size;
 
-  void start(long maxBytes) {
+  void allocate(long maxBytes) {
     table = new long[Math.clamp(maxBytes / Long.BYTES, 1, 1 << 30)];
   }
 

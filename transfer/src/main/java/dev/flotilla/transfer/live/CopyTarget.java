@@ -8,17 +8,18 @@ import java.util.Map;
  * for an export.
  *
  * @param databases the number of databases that the destination supports, at most sixteen
- * @param isOurs whether the destination is the Flotilla cluster
+ * @param isFlotilla whether the destination is the Flotilla cluster
  */
-public record CopyTarget(RedisEndpoint server, int maxValueBytes, int databases, boolean isOurs) {
-  public CopyTarget withOwnConnection() {
-    RedisEndpoint own = server.at(server.address().host(), server.address().port());
-    own.expectStringsOf(maxValueBytes);
-    return new CopyTarget(own, maxValueBytes, databases, isOurs);
+public record CopyTarget(
+    RedisEndpoint server, int maxValueBytes, int databases, boolean isFlotilla) {
+  public CopyTarget withNewConnection() {
+    RedisEndpoint endpoint = server.withHost(server.address().host(), server.address().port());
+    endpoint.raiseStringLimit(maxValueBytes);
+    return new CopyTarget(endpoint, maxValueBytes, databases, isFlotilla);
   }
 
   String name() {
-    return isOurs ? "this cluster" : "the target";
+    return isFlotilla ? "this cluster" : "the target";
   }
 
   /**
@@ -26,13 +27,14 @@ public record CopyTarget(RedisEndpoint server, int maxValueBytes, int databases,
    * say.
    */
   boolean mayEvict(int database) {
-    var _ = server.in(database); // Flotilla's INFO reports the policy of the selected database.
+    var _ =
+        server.inDatabase(database); // Flotilla's INFO reports the policy of the selected database.
     Map<String, String> info = server.info();
     boolean hasPolicy = !info.getOrDefault("maxmemory_policy", "noeviction").equals("noeviction");
     // A Flotilla quota on part of a database, or a policy that a hosted service hides, shows only
     // in the eviction count.
     return !info.getOrDefault("evicted_keys", "0").equals("0")
-        || (hasPolicy && (isOurs || !"0".equals(info.get("maxmemory"))));
+        || (hasPolicy && (isFlotilla || !"0".equals(info.get("maxmemory"))));
   }
 
   long evictedKeys() {
@@ -40,20 +42,20 @@ public record CopyTarget(RedisEndpoint server, int maxValueBytes, int databases,
   }
 
   String evictionWarning() {
-    return isOurs
+    return isFlotilla
         ? "warning: this cluster has a quota that evicts, so it may not keep all of these keys."
         : "warning: the target evicts keys at its maxmemory, so it may not keep all of them.";
   }
 
   /** Returns the error message, with advice, for a migration whose keys may have been evicted. */
-  String evictionObstacle() {
-    return isOurs
+  String evictionError() {
+    return isFlotilla
         ? "This cluster may have evicted keys that were copied. Remove the quota that evicts, copy again with --overwrite, and set it afterwards."
         : "The target may have evicted keys that were copied. Raise its maxmemory, and copy again with --overwrite.";
   }
 
   /** Returns the message for a key whose database number the destination does not support. */
-  String lacksDatabase() {
+  String missingDatabaseMessage() {
     return databases == 1
         ? name() + " has only the database 0"
         : name() + " has the databases 0 to " + (databases - 1);

@@ -48,42 +48,42 @@ public final class DirectReads {
    * @return the keys that were loaded or confirmed absent, by name
    */
   Map<ByteString, RespKey> read(int database, List<RespKey> keys, LongSupplier clusterMillis) {
-    Map<ByteString, RespKey> known = new HashMap<>();
+    Map<ByteString, RespKey> loaded = new HashMap<>();
     if (!breaker.allowsAttempt()) {
-      return known;
+      return loaded;
     }
-    Function<RespKey, ByteString> stored = key -> RedisKeys.of(database, key.name());
+    Function<RespKey, ByteString> toStoredKey = key -> RedisKeys.of(database, key.name());
     List<List<RespKey>> reads =
         keys.stream()
-            .collect(Collectors.groupingBy(stored.andThen(cluster::groupOf)))
+            .collect(Collectors.groupingBy(toStoredKey.andThen(cluster::groupOf)))
             .values()
             .stream()
             .flatMap(group -> group.stream().gather(Gatherers.windowFixed(KEYS_PER_READ)))
             .toList();
     Queue<CompletableFuture<KvAnswer>> inFlight = new ArrayDeque<>();
     batchBytes = 0;
-    boolean isAnswered = false;
+    boolean anySucceeded = false;
     for (int next = 0, sent = 0; next < reads.size() && batchBytes < MAX_BATCH_BYTES; next++) {
       while (sent < reads.size() && inFlight.size() < READS_IN_FLIGHT) {
         inFlight.add(
             cluster.send(
-                CollectionReader.request(reads.get(sent++).stream().map(stored).toList())));
+                CollectionReader.request(reads.get(sent++).stream().map(toStoredKey).toList())));
       }
       if (inFlight.remove().join() instanceof KvAnswer.Committed all) {
-        isAnswered = true;
+        anySucceeded = true;
         for (int i = 0; i < all.results().size() && batchBytes < MAX_BATCH_BYTES; i++) {
           RespKey key = reads.get(next).get(i);
           if (load(
               key,
               new KvAnswer.Committed(all.group(), all.term(), List.of(all.results().get(i))),
               clusterMillis)) {
-            known.put(key.name(), key);
+            loaded.put(key.name(), key);
           }
         }
       }
     }
-    breaker.record(isAnswered);
-    return known;
+    breaker.record(anySucceeded);
+    return loaded;
   }
 
   private boolean load(RespKey key, KvAnswer root, LongSupplier clusterMillis) {

@@ -38,26 +38,26 @@ public final class DirectWrites {
     }
     CopyReport report = new CopyReport("", _ -> {});
     RespSource source = new RespSource(database, keys);
-    KeySource checked =
+    KeySource sizeChecked =
         () -> {
           SourceKey key = source.next();
           return key == null
               ? null
-              : key.observed(element -> {
+              : key.withObserver(element -> {
                 if (element.bytes() > maxValueBytes) {
                   throw new AbandonedValueException(); // the value may be truncated
                 }
               });
         };
     try {
-      copy(checked, targets.apply(report));
+      copy(sizeChecked, targets.apply(report));
       breaker.record(true);
     } catch (TransferException e) {
       breaker.record(false);
       return keys;
     }
-    List<RespKey> gone = keys.stream().filter(key -> key.type() == null).toList();
-    return report.written() + gone.size() == keys.size() ? gone : keys;
+    List<RespKey> absent = keys.stream().filter(key -> key.type() == null).toList();
+    return report.written() + absent.size() == keys.size() ? absent : keys;
   }
 
   private static void copy(KeySource source, KeyTarget target) throws InterruptedException {
@@ -66,9 +66,9 @@ public final class DirectWrites {
     } catch (OutageException | RefusalException e) {
       try {
         target.flush(); // A write in flight must finish before the retry starts.
-      } catch (TransferException also) {
+      } catch (TransferException flushFailure) {
         // Rethrow the source's failure, because its connection must not be read any further.
-        e.addSuppressed(also);
+        e.addSuppressed(flushFailure);
       }
       throw e;
     }

@@ -23,7 +23,7 @@ import java.util.function.LongSupplier;
  */
 final class DirtyKeys {
   /** The size up to which rewriting a whole key in a pipeline is cheaper than computing a delta. */
-  private static final int SMALL_ELEMENTS = 1_000;
+  private static final int MAX_SMALL_KEY_ELEMENTS = 1_000;
 
   /**
    * The number of attempts per change. A large key gets a delta, then a delta that includes a
@@ -39,13 +39,13 @@ final class DirtyKeys {
 
   private static final long MIN_BACKOFF_COST_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-  private record Dirty(boolean keepsOldEntries, int attempts) {}
+  private record RepairState(boolean keepsOldEntries, int attempts) {}
 
   private record Backoff(long costNanos, long untilNanos) {}
 
   private final ShardCopy copy;
   private final LongSupplier nanoTime;
-  private final Map<DatabaseKey, Dirty> keys = new LinkedHashMap<>();
+  private final Map<DatabaseKey, RepairState> keys = new LinkedHashMap<>();
   private final Map<DatabaseKey, Backoff> backoffs = new HashMap<>();
   private long checkedKeys;
   private long rewrittenKeys;
@@ -62,8 +62,9 @@ final class DirtyKeys {
    *     from trimming
    */
   void add(DatabaseKey key, boolean keepsOldEntries) {
-    Dirty before = keys.get(key);
-    keys.put(key, new Dirty(keepsOldEntries && (before == null || before.keepsOldEntries()), 0));
+    RepairState before = keys.get(key);
+    keys.put(
+        key, new RepairState(keepsOldEntries && (before == null || before.keepsOldEntries()), 0));
   }
 
   boolean isEmpty() {
@@ -113,7 +114,7 @@ final class DirtyKeys {
    *     follows
    * @param includesDeferred whether to include the large keys whose backoff has not elapsed
    */
-  void repair(Findings found, boolean verifies, boolean includesDeferred)
+  void repair(Findings findings, boolean verifies, boolean includesDeferred)
       throws InterruptedException {
     long now = nanoTime.getAsLong();
     backoffs.values().removeIf(backoff -> includesDeferred || backoff.untilNanos() - now <= 0);
@@ -127,14 +128,14 @@ final class DirtyKeys {
       copy.inBatches(
           database.getValue(),
           names -> {
-            repairBatch(database.getKey(), names, state, found, verifies);
+            repairBatch(database.getKey(), names, state, findings, verifies);
             return true;
           });
     }
   }
 
   private void repairBatch(
-      int database, List<ByteString> names, SourceState state, Findings found, boolean verifies)
+      int database, List<ByteString> names, SourceState state, Findings findings, boolean verifies)
       throws InterruptedException {
     Set<ByteString> large = new LinkedHashSet<>();
     Map<ByteString, String> problems =
@@ -144,7 +145,7 @@ final class DirtyKeys {
                 names,
                 verifies,
                 key -> {
-                  if (key.hasGroups() || key.size() > SMALL_ELEMENTS) {
+                  if (key.hasConsumerGroups() || key.size() > MAX_SMALL_KEY_ELEMENTS) {
                     large.add(key.name());
                   }
                   return large.contains(key.name());
@@ -155,7 +156,7 @@ final class DirtyKeys {
             .toList();
 
     Set<ByteString> differing =
-        new HashSet<>(verifies ? copy.differing(database, written) : List.of());
+        new HashSet<>(verifies ? copy.findDiffering(database, written) : List.of());
     for (ByteString name : large) {
       if (!repairLarge(new DatabaseKey(database, name), problems, verifies)) {
         differing.add(name);
@@ -167,16 +168,16 @@ final class DirtyKeys {
     for (ByteString name : names) {
       DatabaseKey key = new DatabaseKey(database, name);
       int attempts = Objects.requireNonNull(keys.remove(key)).attempts() + 1;
-      found.omissions.remove(key);
-      found.extras.remove(key);
+      findings.omissions.remove(key);
+      findings.extras.remove(key);
       String problem = problems.get(name);
       if (problem != null) {
-        found.omit(key, problem);
+        findings.omit(key, problem);
       } else if (verifies && differing.contains(name)) {
         if (attempts < MAX_ATTEMPTS) {
-          keys.put(key, new Dirty(true, attempts));
+          keys.put(key, new RepairState(true, attempts));
         } else {
-          found.omit(key, Findings.KEEPS_DIFFERING);
+          findings.omit(key, Findings.KEEPS_DIFFERING);
         }
       }
     }
@@ -187,7 +188,7 @@ final class DirtyKeys {
   private boolean repairLarge(DatabaseKey key, Map<ByteString, String> problems, boolean verifies)
       throws InterruptedException {
     long start = nanoTime.getAsLong();
-    Dirty dirty = Objects.requireNonNull(keys.get(key));
+    RepairState dirty = Objects.requireNonNull(keys.get(key));
     DeltaSync.Result result =
         dirty.attempts() == MAX_ATTEMPTS - 1
             ? DeltaSync.Result.FAILED
@@ -196,7 +197,7 @@ final class DirtyKeys {
     boolean isEqual = result != DeltaSync.Result.DIFFERS;
     if (result == DeltaSync.Result.FAILED) {
       problems.putAll(copy.write(key.database(), List.of(key.name()), verifies));
-      isEqual = !verifies || copy.differing(key.database(), List.of(key.name())).isEmpty();
+      isEqual = !verifies || copy.findDiffering(key.database(), List.of(key.name())).isEmpty();
     }
     long end = nanoTime.getAsLong();
     if (end - start > MIN_BACKOFF_COST_NANOS) {

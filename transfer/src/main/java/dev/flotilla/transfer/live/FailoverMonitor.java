@@ -42,7 +42,7 @@ final class FailoverMonitor {
     if (before.equals(server.address())) {
       return false;
     }
-    host.problem("Following a failover from %s to %s.".formatted(before, server));
+    host.printProblem("Following a failover from %s to %s.".formatted(before, server));
     return true;
   }
 

@@ -14,7 +14,7 @@ final class Findings {
    * The maximum number of differing keys that are stored to be rechecked at cutover. Further keys
    * are only counted.
    */
-  static final int MAX_REMEMBERED = 10_000;
+  static final int MAX_TRACKED_KEYS = 10_000;
 
   static final String KEEPS_DIFFERING = "it differs again after each copy";
 
@@ -29,7 +29,7 @@ final class Findings {
    * The reasons why the scan of the source may be incomplete or stale. Any such reason forbids
    * deleting keys from the target.
    */
-  final Set<String> doubts = new LinkedHashSet<>();
+  final Set<String> sourceProblems = new LinkedHashSet<>();
 
   /** The keys that could not be copied exactly, each with the reason. */
   final Map<DatabaseKey, String> omissions = new LinkedHashMap<>();
@@ -37,20 +37,20 @@ final class Findings {
   /** The keys that only the target has. */
   final Set<DatabaseKey> extras = new LinkedHashSet<>();
 
-  private final BiConsumer<DatabaseKey, String> omitted;
-  private long furtherOmissions;
-  private long furtherExtras;
+  private final BiConsumer<DatabaseKey, String> omissionListener;
+  private long overflowOmissions;
+  private long overflowExtras;
 
-  Findings(BiConsumer<DatabaseKey, String> omitted) {
-    this.omitted = omitted;
+  Findings(BiConsumer<DatabaseKey, String> omissionListener) {
+    this.omissionListener = omissionListener;
   }
 
   void omit(DatabaseKey key, String reason) {
-    omitted.accept(key, reason);
-    if (omissions.size() < MAX_REMEMBERED) {
+    omissionListener.accept(key, reason);
+    if (omissions.size() < MAX_TRACKED_KEYS) {
       omissions.put(key, reason);
     } else {
-      furtherOmissions++;
+      overflowOmissions++;
     }
   }
 
@@ -59,23 +59,23 @@ final class Findings {
    * because they indicate missed deletions and must not be displaced by unrelated keys.
    */
   void addExtra(DatabaseKey key, boolean wasCopied) {
-    if (extras.size() < (wasCopied ? 2 : 1) * MAX_REMEMBERED) {
+    if (extras.size() < (wasCopied ? 2 : 1) * MAX_TRACKED_KEYS) {
       extras.add(key);
     } else {
-      furtherExtras++;
+      overflowExtras++;
     }
   }
 
   long omittedKeys() {
-    return omissions.size() + furtherOmissions;
+    return omissions.size() + overflowOmissions;
   }
 
-  boolean remembersAllExtras() {
-    return furtherExtras == 0;
+  boolean tracksAllExtras() {
+    return overflowExtras == 0;
   }
 
   long extraKeys() {
-    return extras.size() + furtherExtras;
+    return extras.size() + overflowExtras;
   }
 
   /**

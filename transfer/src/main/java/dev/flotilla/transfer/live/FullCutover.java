@@ -16,8 +16,8 @@ final class FullCutover {
   private final List<ChangeReplicator> shards;
   private final boolean prunes;
   private final MigrationHost host;
-  private final BiConsumer<DatabaseKey, String> omitted;
-  private final List<Findings> found = new ArrayList<>();
+  private final BiConsumer<DatabaseKey, String> omissionListener;
+  private final List<Findings> findings = new ArrayList<>();
   private final List<SourceState> before = new ArrayList<>();
   private final List<SourceState> after = new ArrayList<>();
 
@@ -25,16 +25,16 @@ final class FullCutover {
       List<ChangeReplicator> shards,
       boolean prunes,
       MigrationHost host,
-      BiConsumer<DatabaseKey, String> omitted) {
+      BiConsumer<DatabaseKey, String> omissionListener) {
     this.shards = shards;
     this.prunes = prunes;
     this.host = host;
-    this.omitted = omitted;
+    this.omissionListener = omissionListener;
   }
 
   CutoverOutcome run() throws InterruptedException {
     for (ChangeReplicator shard : shards) {
-      shard.copy.retrying(() -> {
+      shard.copy.withRetries(() -> {
         shard.skipChanges();
         return shard;
       });
@@ -45,53 +45,58 @@ final class FullCutover {
       compareAll();
       repaired += sum(shard -> shard.repaired);
       deleted += sum(shard -> shard.deleted);
-      boolean mayLackKeys = found.stream().anyMatch(Findings::mayLackKeys);
+      boolean mayLackKeys = findings.stream().anyMatch(Findings::mayLackKeys);
       boolean isStillWritten = false;
-      boolean isUnbroken = true;
+      boolean isUninterrupted = true;
       boolean wasIdle = true;
       for (int i = 0; i < shards.size(); i++) {
         ChangeReplicator shard = shards.get(i);
-        ChangeBatch late = shard.copy.retrying(() -> shard.feed().take(true));
-        isStillWritten |= late.hasWrites;
-        isUnbroken &= after.get(i).continues(before.get(i)) && late.loss == null;
+        ChangeBatch lateChanges = shard.copy.withRetries(() -> shard.feed().take(true));
+        isStillWritten |= lateChanges.hasWrites;
+        isUninterrupted &=
+            after.get(i).isSameInstanceAs(before.get(i)) && lateChanges.lossReason == null;
         // If eviction explains the repaired keys, they do not indicate an active writer.
         wasIdle &= wasIdle(i, round, mayLackKeys || sum(each -> each.repaired + each.deleted) == 0);
       }
       boolean isDecided =
           isStillWritten
               || sum(Findings::omittedKeys) > 0
-              || (isUnbroken && wasIdle && !mayLackKeys);
+              || (isUninterrupted && wasIdle && !mayLackKeys);
       if (!isDecided && round < MAX_COMPARISONS) {
-        host.line(
+        host.printLine(
             mayLackKeys
                 ? "Keys may have been evicted. Comparing again."
                 : "The source may have changed meanwhile. Comparing again.");
         continue;
       }
-      if (!isDecided && !isUnbroken) {
-        found.getFirst().doubts.add("The source was lost during the comparison. Copy again.");
+      if (!isDecided && !isUninterrupted) {
+        findings
+            .getFirst()
+            .sourceProblems
+            .add("The source was lost during the comparison. Copy again.");
       }
       long keys = sum(shard -> shard.keys);
       return new CutoverOutcome(
-          found,
+          findings,
           after,
           keys,
           keys,
           repaired,
           deleted,
-          isDecided ? isStillWritten : isUnbroken && !wasIdle);
+          isDecided ? isStillWritten : isUninterrupted && !wasIdle);
     }
   }
 
   private void compareAll() throws InterruptedException {
-    List.of(found, before, after).forEach(List::clear);
+    List.of(findings, before, after).forEach(List::clear);
     PassProgress progress = new PassProgress(host.progress("compared"), shards, true);
     List<KeyspacePass> passes = new ArrayList<>();
     for (ChangeReplicator shard : shards) {
       ShardCopy copy = shard.copy;
-      found.add(new Findings(omitted));
-      passes.add(new KeyspacePass(copy, found.getLast(), prunes));
-      copy.retrying(() -> copy.source.awaitMaster(host)).ifPresent(found.getLast().doubts::add);
+      findings.add(new Findings(omissionListener));
+      passes.add(new KeyspacePass(copy, findings.getLast(), prunes));
+      copy.withRetries(() -> copy.source.awaitMaster(host))
+          .ifPresent(findings.getLast().sourceProblems::add);
       before.add(copy.beginScan());
       passes
           .getLast()
@@ -104,7 +109,7 @@ final class FullCutover {
     }
     // Each shard must have been idle until the last one was compared.
     for (KeyspacePass pass : passes) {
-      after.add(pass.inspect());
+      after.add(pass.inspectSource());
     }
   }
 
@@ -114,17 +119,17 @@ final class FullCutover {
    * counter, and the counter includes keys outside the migration's scope and, on a replica,
    * expirations. In those cases the proof is a further comparison that finds no difference.
    */
-  private boolean wasIdle(int shard, int round, boolean foundNothing) {
-    SourceState now = after.get(shard);
-    if (!now.wasWrittenSince(before.get(shard))) {
-      return now.countsWrites() || foundNothing;
+  private boolean wasIdle(int shard, int round, boolean foundNoDifference) {
+    SourceState current = after.get(shard);
+    if (!current.wasWrittenSince(before.get(shard))) {
+      return current.hasWriteCounter() || foundNoDifference;
     }
-    return foundNothing
+    return foundNoDifference
         && round > 1
-        && (!shards.get(shard).copy.scope.isWhole() || now.isReplica());
+        && (!shards.get(shard).copy.scope.isUnfiltered() || current.isReplica());
   }
 
   private long sum(ToLongFunction<Findings> count) {
-    return found.stream().mapToLong(count).sum();
+    return findings.stream().mapToLong(count).sum();
   }
 }

@@ -7,12 +7,12 @@ import java.util.function.BooleanSupplier;
 /** The environment of a live Redis migration: the operator's terminal and the clock. */
 public interface MigrationHost {
   /** Prints a progress message or the result. */
-  void line(String text);
+  void printLine(String text);
 
   /** Prints an instruction for the operator, even if the output format is JSON. */
   void prompt(String text);
 
-  void problem(String text);
+  void printProblem(String text);
 
   CopyProgress progress(String verb);
 
@@ -23,7 +23,7 @@ public interface MigrationHost {
    * Makes Ctrl-C request the cutover instead of ending the process. The returned supplier reports
    * whether it has been pressed.
    */
-  BooleanSupplier catchStop();
+  BooleanSupplier installStopHandler();
 
   long nanoTime();
 

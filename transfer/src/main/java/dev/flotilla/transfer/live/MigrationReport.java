@@ -15,11 +15,11 @@ import java.util.TreeMap;
  * source and target are equal.
  */
 public final class MigrationReport {
-  private static final int MAX_NAMED = 1_000;
+  private static final int MAX_REPORTED_KEYS = 1_000;
   private static final int MAX_SHOWN_KEY_BYTES = 4 << 10;
 
   private final MigrationHost host;
-  private final Set<DatabaseKey> announced = new HashSet<>();
+  private final Set<DatabaseKey> warnedKeys = new HashSet<>();
   private final List<Map<String, Object>> examples = new ArrayList<>();
   private final Map<String, Object> document = new LinkedHashMap<>();
   private boolean isEqual;
@@ -38,44 +38,44 @@ public final class MigrationReport {
   }
 
   /** Warns, before the cutover, that a key cannot be copied. Each key is reported only once. */
-  void announce(DatabaseKey key, String reason) {
+  void warnOnce(DatabaseKey key, String reason) {
     if (!reason.equals(Findings.KEEPS_DIFFERING)
-        && announced.size() < MAX_NAMED
-        && announced.add(key)) {
-      host.problem("warning: cannot copy " + describe(key) + ": " + reason);
+        && warnedKeys.size() < MAX_REPORTED_KEYS
+        && warnedKeys.add(key)) {
+      host.printProblem("warning: cannot copy " + describe(key) + ": " + reason);
     }
   }
 
   /** Reports a key that remains uncopied after the cutover. */
   void omit(DatabaseKey key, String reason) {
-    host.problem("not copied: " + describe(key) + ": " + reason);
-    if (examples.size() < MAX_NAMED) {
+    host.printProblem("not copied: " + describe(key) + ": " + reason);
+    if (examples.size() < MAX_REPORTED_KEYS) {
       examples.add(
           new TreeMap<>(
               Map.<String, Object>of(
-                  "database", key.database(), "key", shown(key), "reason", reason)));
+                  "database", key.database(), "key", formatKey(key), "reason", reason)));
     }
   }
 
   static String describe(DatabaseKey key) {
-    return shown(key) + " in database " + key.database();
+    return formatKey(key) + " in database " + key.database();
   }
 
-  private static String shown(DatabaseKey key) {
+  private static String formatKey(DatabaseKey key) {
     return OneLine.ofBytes(
         key.name().substring(0, Math.min(key.name().size(), MAX_SHOWN_KEY_BYTES)).toByteArray());
   }
 
-  void warnOfDatabases(Map<Integer, Long> leftOut) {
-    leftOut.forEach((database, keys) ->
-        host.problem(
+  void warnOfSkippedDatabases(Map<Integer, Long> skipped) {
+    skipped.forEach((database, keys) ->
+        host.printProblem(
             "warning: database %d has %,d keys, which stay behind. A URL without /N copies all databases."
                 .formatted(database, keys)));
   }
 
-  void warnOfExtras(long keys, CopyTarget target, boolean prunes) {
+  void warnOfTargetOnlyKeys(long keys, CopyTarget target, boolean prunes) {
     if (keys > 0) {
-      host.problem(
+      host.printProblem(
           "warning: %,d keys are only in %s. %s"
               .formatted(
                   keys,
@@ -89,50 +89,53 @@ public final class MigrationReport {
   /**
    * Decides and prints the final result.
    *
-   * @param obstacles the reasons why the sides are not equal, other than individual keys and active
+   * @param blockers the reasons why the sides are not equal, other than individual keys and active
    *     writers
    * @param hadKeys whether the target may have keys that did not come from the source
    */
   void conclude(
-      CutoverOutcome end,
-      List<String> obstacles,
+      CutoverOutcome outcome,
+      List<String> blockers,
       CopyTarget target,
       boolean hadKeys,
       boolean prunes) {
-    obstacles.forEach(host::problem);
-    long omitted = end.sum(Findings::omittedKeys);
-    long extras = end.sum(Findings::extraKeys);
-    boolean mayEvict = end.any(shard -> shard.mayEvict);
+    blockers.forEach(host::printProblem);
+    long omitted = outcome.sum(Findings::omittedKeys);
+    long targetOnlyKeys = outcome.sum(Findings::extraKeys);
+    boolean mayEvict = outcome.any(shard -> shard.mayEvict);
     isEqual =
-        omitted == 0 && obstacles.isEmpty() && !end.isStillWritten() && (hadKeys || extras == 0);
-    host.line(
+        omitted == 0
+            && blockers.isEmpty()
+            && !outcome.isStillWritten()
+            && (hadKeys || targetOnlyKeys == 0);
+    host.printLine(
         "%s %,d keys compared%s%s%s."
             .formatted(
                 isEqual ? "Equal:" : "Not equal:",
-                end.keys(),
-                CopyReport.clause(end.repaired(), "copied again"),
-                CopyReport.clause(
-                    end.deleted(), target.isOurs() ? "deleted here" : "deleted there"),
-                CopyReport.clause(omitted, "not copied")));
-    warnOfExtras(extras, target, prunes);
+                outcome.keys(),
+                CopyReport.formatCount(outcome.repaired(), "copied again"),
+                CopyReport.formatCount(
+                    outcome.deleted(), target.isFlotilla() ? "deleted here" : "deleted there"),
+                CopyReport.formatCount(omitted, "not copied")));
+    warnOfTargetOnlyKeys(targetOnlyKeys, target, prunes);
     if (isEqual && mayEvict) {
-      host.problem(target.evictionWarning());
+      host.printProblem(target.evictionWarning());
     }
-    if (end.isStillWritten()) {
-      host.problem("warning: the source is still written. Stop its writers, and copy again.");
-    } else if (end.repaired() > 0 && !mayEvict) {
-      host.problem(
+    if (outcome.isStillWritten()) {
+      host.printProblem("warning: the source is still written. Stop its writers, and copy again.");
+    } else if (outcome.repaired() > 0 && !mayEvict) {
+      host.printProblem(
           "warning: some keys had changed, and were copied again. If writers still run, stop them and copy again.");
     }
-    document.put("compared", end.keys());
-    document.put("copiedAgain", end.repaired());
-    document.put("deleted", end.deleted());
-    document.put(target.isOurs() ? "onlyHere" : "onlyThere", extras);
+    document.put("compared", outcome.keys());
+    document.put("copiedAgain", outcome.repaired());
+    document.put("deleted", outcome.deleted());
+    document.put(target.isFlotilla() ? "onlyHere" : "onlyThere", targetOnlyKeys);
     document.put("notCopied", omitted);
     document.put("examples", examples);
-    document.put("obstacles", obstacles);
-    document.put("stillWritten", end.isStillWritten());
+    document.put("obstacles", blockers);
+    document.put("stillWritten", outcome.isStillWritten());
     document.put("equal", isEqual);
-    document.put("comparedAfterStop", end.keysAfterStop());
+    document.put("comparedAfterStop", outcome.keysAfterStop());
   }
 }

@@ -5,7 +5,7 @@ import static dev.flotilla.transfer.resp.RedisLink.command;
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.dump.Element;
 import dev.flotilla.redis.resp.Reply;
-import dev.flotilla.transfer.resp.FieldDeadlines;
+import dev.flotilla.transfer.resp.FieldExpiryReader;
 import dev.flotilla.transfer.resp.RedisLink;
 import dev.flotilla.transfer.resp.RedisReplies;
 import dev.flotilla.transfer.resp.RespKey;
@@ -30,9 +30,9 @@ final class MissingFeatures {
    * Returns a description of each of the source's search indexes, with the reason why it is not
    * copied.
    */
-  static List<String> ofServer(RedisLink source) {
+  static List<String> searchIndexes(RedisLink source) {
     List<String> found = new ArrayList<>();
-    if (source.ask("FT._LIST") instanceof Reply.Array indexes) {
+    if (source.tryCall("FT._LIST") instanceof Reply.Array indexes) {
       for (Reply index : indexes.items()) {
         found.add("the search index " + RedisReplies.text(index) + ": there is no search here");
       }
@@ -50,7 +50,7 @@ final class MissingFeatures {
       return hashes > 0;
     }
     // A server that supports HTTL complains about the missing arguments.
-    return !(source.ask("HTTL") instanceof Reply.Failure refusal)
+    return !(source.tryCall("HTTL") instanceof Reply.Failure refusal)
         || RedisReplies.text(refusal).contains("wrong number");
   }
 
@@ -59,19 +59,19 @@ final class MissingFeatures {
    *
    * @param key any migrated key, for probe commands that change nothing
    */
-  static @Nullable String whyDeadlinesAreLost(
+  static @Nullable String fieldExpiryLossReason(
       RedisLink source, CopyTarget target, RedisLink link, ByteString key) {
     String lost =
         "its fields are copied, but %s none of them expires. "
-            .formatted(target.isOurs() ? "here" : "there");
-    if (!allows(source, command("HPEXPIRETIME", key, "FIELDS", 1, ""))) {
+            .formatted(target.isFlotilla() ? "here" : "there");
+    if (!supports(source, command("HPEXPIRETIME", key, "FIELDS", 1, ""))) {
       return lost + "The source refuses HPEXPIRETIME";
     }
-    if (allows(link, command("HPEXPIREAT", key, 0, "FIELDS", 0, ""))) {
+    if (supports(link, command("HPEXPIREAT", key, 0, "FIELDS", 0, ""))) {
       return null;
     }
     return lost
-        + (target.isOurs()
+        + (target.isFlotilla()
             ? "Run flotilla upgrade finalize, and copy it again"
             : "That needs HPEXPIREAT, from Redis 7.4 or Valkey 9");
   }
@@ -80,7 +80,7 @@ final class MissingFeatures {
    * Returns whether the server supports a command: the probe succeeds, or fails only on the key's
    * type or the number of fields.
    */
-  private static boolean allows(RedisLink server, List<ByteString> probe) {
+  private static boolean supports(RedisLink server, List<ByteString> probe) {
     Reply reply = server.pipeline(List.of(probe)).getFirst();
     return reply instanceof Reply.Array
         || RedisReplies.text(reply)
@@ -94,35 +94,35 @@ final class MissingFeatures {
   static Map<ByteString, String> expiringFields(
       RedisLink source, List<ByteString> names, String reason) {
     Map<ByteString, String> found = new LinkedHashMap<>();
-    List<Reply> types = source.each("TYPE", names);
+    List<Reply> types = source.callForEachKey("TYPE", names);
     List<ByteString> hashes =
         IntStream.range(0, names.size())
             .filter(i -> RedisReplies.text(types.get(i)).equals("hash"))
             .mapToObj(names::get)
             .toList();
-    List<List<ByteString>> questions = new ArrayList<>();
-    for (RespKey hash : RespKey.open(source, hashes, () -> 0, FieldDeadlines.IGNORED)) {
+    List<List<ByteString>> commands = new ArrayList<>();
+    for (RespKey hash : RespKey.open(source, hashes, () -> 0, FieldExpiryReader.IGNORED)) {
       hash.read(element -> {
         if (element instanceof Element.Field field && !found.containsKey(hash.name())) {
-          questions.add(command("HTTL", hash.name(), "FIELDS", 1, field.name()));
+          commands.add(command("HTTL", hash.name(), "FIELDS", 1, field.name()));
         }
-        if (questions.size() == PIPELINE_FIELDS) {
-          ask(source, questions, reason, found);
+        if (commands.size() == PIPELINE_FIELDS) {
+          queryTtls(source, commands, reason, found);
         }
       });
     }
-    ask(source, questions, reason, found);
+    queryTtls(source, commands, reason, found);
     return found;
   }
 
-  private static void ask(
+  private static void queryTtls(
       RedisLink source,
-      List<List<ByteString>> questions,
+      List<List<ByteString>> commands,
       String reason,
       Map<ByteString, String> found) {
-    List<Reply> replies = source.pipeline(questions);
+    List<Reply> replies = source.pipeline(commands);
     for (int i = 0; i < replies.size(); i++) {
-      ByteString key = questions.get(i).get(1);
+      ByteString key = commands.get(i).get(1);
       String error = RedisReplies.text(replies.get(i));
       if (replies.get(i) instanceof Reply.Array times) {
         if (times.items().stream()
@@ -133,6 +133,6 @@ final class MissingFeatures {
         found.put(key, "its fields are copied, but HTTL does not tell if they expire: " + error);
       }
     }
-    questions.clear();
+    commands.clear();
   }
 }

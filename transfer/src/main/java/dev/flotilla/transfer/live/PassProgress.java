@@ -35,7 +35,7 @@ final class PassProgress {
     for (ChangeReplicator shard : shards) {
       RedisSource source = shard.copy.source;
       if (counted.add(source.server)) {
-        keys += shard.copy.retrying(source::countKeys);
+        keys += shard.copy.withRetries(source::countKeys);
       }
     }
     return keys;

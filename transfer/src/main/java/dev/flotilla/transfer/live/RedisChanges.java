@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RedisChanges implements ChangeFeed {
   private static final Pattern CHANNEL = Pattern.compile("__key(space|event)@(\\d{1,9})__:");
-  private static final String SETTING = "notify-keyspace-events";
+  private static final String NOTIFY_SETTING = "notify-keyspace-events";
 
   /** The events that leave a stream's existing entries unchanged, or only trim the oldest. */
   private static final Pattern KEEPS_ENTRIES =
@@ -32,7 +32,7 @@ public final class RedisChanges implements ChangeFeed {
    * temporarily. This includes all module commands, whose names contain a dot, except those of the
    * search module, which change no key.
    */
-  private static final Pattern UNREPORTED =
+  private static final Pattern UNREPORTED_COMMANDS =
       Pattern.compile(
           "(?i)flush(db|all)|swapdb|sflush|trimslots|debug|replicaof|slaveof|failover|pfdebug|vadd"
               + "|config\\|(set|resetstat)|cluster\\|(reset|flushslot|setslot|failover|replicate)"
@@ -40,7 +40,7 @@ public final class RedisChanges implements ChangeFeed {
 
   private final RedisEndpoint source;
   private final RedisScope scope;
-  private final boolean isSaidToNotify;
+  private final boolean assumeNotifications;
   private @Nullable ChangeSubscription subscription;
   private long maxBytes;
   private long failovers;
@@ -55,31 +55,31 @@ public final class RedisChanges implements ChangeFeed {
   // Counted writes without any notification disprove the operator's assertion that notifications
   // are on.
   private boolean hasCountedWrites;
-  private volatile boolean hasHeardOfWrites;
-  private Evidence evidence = new Evidence(null, new CommandCounters(Map.of()), false, 0);
+  private volatile boolean hasReceivedWrites;
+  private ServerSample sample = new ServerSample(null, new CommandCounters(Map.of()), false, 0);
 
   /**
    * The server's settings and counters at one moment.
    *
    * @param flags the value of notify-keyspace-events, or null if the server hides it
    */
-  private record Evidence(
+  private record ServerSample(
       @Nullable String flags, CommandCounters counters, boolean isReplica, long writes) {}
 
   /**
    * Creates a feed.
    *
-   * @param isSaidToNotify whether the operator asserts that notifications are enabled, for a source
-   *     that hides the setting
+   * @param assumeNotifications whether the operator asserts that notifications are enabled, for a
+   *     source that hides the setting
    */
-  public RedisChanges(RedisEndpoint source, RedisScope scope, boolean isSaidToNotify) {
+  public RedisChanges(RedisEndpoint source, RedisScope scope, boolean assumeNotifications) {
     this.source = source;
     this.scope = scope;
-    this.isSaidToNotify = isSaidToNotify;
+    this.assumeNotifications = assumeNotifications;
   }
 
   /** Returns whether this value of notify-keyspace-events reports the changes of every type. */
-  public static boolean areReported(String flags) {
+  public static boolean coversAllTypes(String flags) {
     return (flags.contains("K") || flags.contains("E"))
         && (flags.contains("A") || "g$lshzt".chars().allMatch(flag -> flags.indexOf(flag) >= 0));
   }
@@ -87,7 +87,7 @@ public final class RedisChanges implements ChangeFeed {
   @Override
   public void subscribe(long maxBytes) {
     this.maxBytes = maxBytes;
-    evidence = inspect(true);
+    sample = inspect(true);
     RedisLink link = source.connect();
     try {
       link.call("PSUBSCRIBE", "__key*@*__:*");
@@ -99,34 +99,34 @@ public final class RedisChanges implements ChangeFeed {
     }
   }
 
-  private Evidence inspect(boolean asksSetting) {
+  private ServerSample inspect(boolean readsSetting) {
     SourceState state = new SourceState(source.info(), 0);
     CommandCounters counters = CommandCounters.of(source);
-    return new Evidence(
-        asksSetting ? source.setting(SETTING) : null,
+    return new ServerSample(
+        readsSetting ? source.setting(NOTIFY_SETTING) : null,
         counters,
         state.isReplica(),
         state.number("rdb_changes_since_last_save").orElse(0));
   }
 
   @Override
-  public Optional<String> blindSpot() {
-    String flags = evidence.flags();
-    if (flags == null && !isSaidToNotify) {
+  public Optional<String> unreliableReason() {
+    String flags = sample.flags();
+    if (flags == null && !assumeNotifications) {
       return Optional.of(
           "the source refuses CONFIG GET "
-              + SETTING
+              + NOTIFY_SETTING
               + ". If that setting has the letters EA, say so with --redis-notifies");
     }
     if (flags == null
-        ? hasCountedWrites && !hasHeardOfWrites
-        : !areReported(flags) || !flags.contains("A")) {
-      return Optional.of("the source's " + SETTING + " lacks the letters EA");
+        ? hasCountedWrites && !hasReceivedWrites
+        : !coversAllTypes(flags) || !flags.contains("A")) {
+      return Optional.of("the source's " + NOTIFY_SETTING + " lacks the letters EA");
     }
-    if (evidence.isReplica()) {
+    if (sample.isReplica()) {
       return Optional.of("the source is a replica, which reloads its keys without notifications");
     }
-    return evidence.counters().calls().isEmpty()
+    return sample.counters().calls().isEmpty()
         ? Optional.of("the source has no INFO COMMANDSTATS, which would show a flush")
         : Optional.empty();
   }
@@ -134,18 +134,20 @@ public final class RedisChanges implements ChangeFeed {
   @Override
   public ChangeBatch take(boolean upToNow) throws InterruptedException {
     // The batch is taken last, so that a failure of the calls before it loses nothing.
-    ChangeSubscription open = Objects.requireNonNull(subscription);
-    String loss;
-    if (failovers == source.failovers() && open.catchUp()) {
-      loss =
-          readsStatistics && (blindSpot().isEmpty() || hasNewSetting()) ? unreportedChange() : null;
+    ChangeSubscription active = Objects.requireNonNull(subscription);
+    String lossReason;
+    if (failovers == source.failovers() && active.catchUp()) {
+      lossReason =
+          readsStatistics && (unreliableReason().isEmpty() || hasNewSetting())
+              ? unreportedChange()
+              : null;
     } else {
-      open.close();
+      active.close();
       subscribe(maxBytes);
-      loss = ChangeBatch.LOST;
+      lossReason = ChangeBatch.NOTIFICATIONS_LOST;
     }
-    ChangeBatch batch = open.take();
-    batch.loss = loss == null ? batch.loss : loss;
+    ChangeBatch batch = active.take();
+    batch.lossReason = lossReason == null ? batch.lossReason : lossReason;
     return batch;
   }
 
@@ -159,20 +161,21 @@ public final class RedisChanges implements ChangeFeed {
    * operator may have to repeat it on a promoted replica.
    */
   private boolean hasNewSetting() {
-    return evidence.flags() != null && !Objects.equals(evidence.flags(), source.setting(SETTING));
+    return sample.flags() != null
+        && !Objects.equals(sample.flags(), source.setting(NOTIFY_SETTING));
   }
 
   private @Nullable String unreportedChange() {
-    Evidence before = evidence;
-    evidence = inspect(before.flags() != null);
-    hasCountedWrites |= evidence.writes() > before.writes();
-    if (!Objects.equals(before.flags(), evidence.flags()) || evidence.isReplica()) {
+    ServerSample before = sample;
+    sample = inspect(before.flags() != null);
+    hasCountedWrites |= sample.writes() > before.writes();
+    if (!Objects.equals(before.flags(), sample.flags()) || sample.isReplica()) {
       return "The source's settings have changed";
     }
 
-    return evidence
+    return sample
         .counters()
-        .ranSince(before.counters(), UNREPORTED)
+        .findCommandSince(before.counters(), UNREPORTED_COMMANDS)
         .map(command -> "The source has run " + command)
         .orElse(null);
   }
@@ -184,17 +187,17 @@ public final class RedisChanges implements ChangeFeed {
     if (!start.lookingAt()) {
       return;
     }
-    boolean isByKey = start.group(1).equals("space");
-    ByteString key = isByKey ? channel.substring(start.end()) : text;
-    String event = (isByKey ? text : channel.substring(start.end())).toStringUtf8();
+    boolean isKeyspaceChannel = start.group(1).equals("space");
+    ByteString key = isKeyspaceChannel ? channel.substring(start.end()) : text;
+    String event = (isKeyspaceChannel ? text : channel.substring(start.end())).toStringUtf8();
     int database = Integer.parseInt(start.group(2));
     boolean isExpiry =
         event.endsWith("expired") || (event.equals("del") && key.equals(expiringHash));
     expiringHash = isExpiry && !event.equals("expired") ? key : null;
-    if (!hasHeardOfWrites && !isExpiry && !event.matches("evicted|keymiss")) {
-      hasHeardOfWrites = true;
+    if (!hasReceivedWrites && !isExpiry && !event.matches("evicted|keymiss")) {
+      hasReceivedWrites = true;
     }
-    if (scope.has(database, key) && !event.equals("keymiss")) {
+    if (scope.includes(database, key) && !event.equals("keymiss")) {
       batch.add(new DatabaseKey(database, key), isExpiry, KEEPS_ENTRIES.matcher(event).matches());
     }
   }

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 record RedisClusterNode(
     String id, @Nullable RedisAddress address, boolean isSuspected, long epoch, BitSet slots) {
-  private static final int WORDS_BEFORE_SLOTS = 8;
+  private static final int FIELDS_BEFORE_SLOTS = 8;
 
   /** Matches an address, with an optional cluster bus port and host name. */
   private static final Pattern ADDRESS =
@@ -24,21 +24,21 @@ record RedisClusterNode(
   /**
    * Parses a CLUSTER NODES reply.
    *
-   * @param asked the address of the queried node, which is used in place of that node's announced
+   * @param queried the address of the queried node, which is used in place of that node's announced
    *     address
    */
-  static List<RedisClusterNode> parse(RedisAddress asked, String nodes) {
+  static List<RedisClusterNode> parse(RedisAddress queried, String nodes) {
     return nodes
         .lines()
         .map(line -> List.of(line.split(" ", -1)))
-        .filter(words -> words.size() >= WORDS_BEFORE_SLOTS)
-        .map(words ->
+        .filter(fields -> fields.size() >= FIELDS_BEFORE_SLOTS)
+        .map(fields ->
             new RedisClusterNode(
-                words.getFirst(),
-                words.get(2).contains("myself") ? asked : peer(asked, words.get(1)),
-                words.get(2).matches(".*\\bfail\\b.*"),
-                words.get(6).matches("\\d{1,18}") ? Long.parseLong(words.get(6)) : 0,
-                RedisScope.slots(words.stream().skip(WORDS_BEFORE_SLOTS))))
+                fields.getFirst(),
+                fields.get(2).contains("myself") ? queried : peerAddress(queried, fields.get(1)),
+                fields.get(2).matches(".*\\bfail\\b.*"),
+                fields.get(6).matches("\\d{1,18}") ? Long.parseLong(fields.get(6)) : 0,
+                RedisScope.slots(fields.stream().skip(FIELDS_BEFORE_SLOTS))))
         .toList();
   }
 
@@ -46,14 +46,14 @@ record RedisClusterNode(
     return !slots.isEmpty();
   }
 
-  private static @Nullable RedisAddress peer(RedisAddress asked, String announced) {
+  private static @Nullable RedisAddress peerAddress(RedisAddress queried, String announced) {
     Matcher parts = ADDRESS.matcher(announced);
     int port = parts.matches() ? Integer.parseInt(parts.group(2)) : 0;
     if (port < 1 || port > 65_535) {
       return null;
     }
     // With TLS, prefer the host name, because certificates are issued for names.
-    boolean byName = asked.tls() && parts.group(3) != null && !parts.group(3).isEmpty();
-    return asked.at(parts.group(byName ? 3 : 1), port);
+    boolean byName = queried.tls() && parts.group(3) != null && !parts.group(3).isEmpty();
+    return queried.withHost(parts.group(byName ? 3 : 1), port);
   }
 }

@@ -20,9 +20,9 @@ public final class RedisMigration implements AutoCloseable {
    * The names of changed keys may use a tenth of the heap in the feeds, and as much again while
    * they await copying.
    */
-  private static final int HEAP_SHARE = 10;
+  private static final int HEAP_DIVISOR = 10;
 
-  private static final int MAX_FAILOVERS_AFTER_STOP = 3;
+  private static final int MAX_CUTOVER_FAILOVERS = 3;
 
   /**
    * The options of a migration.
@@ -39,7 +39,7 @@ public final class RedisMigration implements AutoCloseable {
   private final MigrationHost host;
   private final MigrationReport report;
   private final List<ChangeReplicator> shards = new ArrayList<>();
-  private final List<CopiedLibraries> libraries = new ArrayList<>();
+  private final List<LibraryCopier> libraries = new ArrayList<>();
   private final Set<String> announcedReasons = new HashSet<>();
   private final ReplicationLoop loop;
 
@@ -58,46 +58,46 @@ public final class RedisMigration implements AutoCloseable {
    * separate connection to the target.
    */
   public void add(ShardCopy copy, ChangeFeed changes) {
-    shards.add(new ChangeReplicator(copy, changes, settings.prunes(), host, report::announce));
-    libraries.add(new CopiedLibraries(settings.overwrites() || settings.prunes()));
+    shards.add(new ChangeReplicator(copy, changes, settings.prunes(), host, report::warnOnce));
+    libraries.add(new LibraryCopier(settings.overwrites() || settings.prunes()));
   }
 
   public MigrationReport run() throws InterruptedException {
     boolean hadKeys = checkTarget();
     host.beginWriting();
     for (ChangeReplicator shard : shards) {
-      shard.subscribe(Runtime.getRuntime().maxMemory() / HEAP_SHARE / shards.size());
+      shard.subscribe(Runtime.getRuntime().maxMemory() / HEAP_DIVISOR / shards.size());
       if (settings.comparesAll()) {
-        shard.forgoVerification("--compare-all is given");
+        shard.disableVerification("--compare-all is given");
       }
     }
     if (!settings.once()) {
       announceFullComparison();
-      report.warnOfDatabases(databasesLeftOut());
-      missingFeatures(first().scope.isWhole())
-          .forEach(missing -> host.problem("warning: cannot copy " + missing));
+      report.warnOfSkippedDatabases(databasesLeftOut());
+      missingFeatures(firstShard().scope.isUnfiltered())
+          .forEach(missing -> host.printProblem("warning: cannot copy " + missing));
     }
     report.document().put("copied", copyAll());
     if (!settings.once()) {
       loop.follow(
-          host.catchStop(),
+          host.installStopHandler(),
           this::announceFullComparison,
           () ->
-              report.warnOfExtras(
-                  shards.stream().mapToLong(shard -> shard.found().extraKeys()).sum(),
-                  first().target,
+              report.warnOfTargetOnlyKeys(
+                  shards.stream().mapToLong(shard -> shard.findings().extraKeys()).sum(),
+                  firstShard().target,
                   settings.prunes()));
     }
-    CutoverOutcome end = cutOverAtCurrentMasters(hadKeys);
+    CutoverOutcome outcome = cutOverAtCurrentMasters(hadKeys);
     report.document().put("changes", shards.stream().mapToLong(ChangeReplicator::changes).sum());
     Map<Integer, Long> leftOut = databasesLeftOut();
     report.conclude(
-        end,
-        obstacles(end, !leftOut.isEmpty()),
-        first().target,
-        mayHaveOwnKeys(hadKeys),
+        outcome,
+        findBlockers(outcome, !leftOut.isEmpty()),
+        firstShard().target,
+        mayHaveUnrelatedKeys(hadKeys),
         settings.prunes());
-    report.warnOfDatabases(leftOut);
+    report.warnOfSkippedDatabases(leftOut);
     report.document().put("databasesLeftOut", leftOut.keySet());
     return report;
   }
@@ -107,27 +107,27 @@ public final class RedisMigration implements AutoCloseable {
    * with {@code --overwrite} may start together on an empty target. Such keys then belong to
    * another migration, provided that no deletion at this source can have been missed.
    */
-  private boolean mayHaveOwnKeys(boolean hadKeys) {
+  private boolean mayHaveUnrelatedKeys(boolean hadKeys) {
     return hadKeys
         || (settings.overwrites()
             && !settings.once()
             && shards.stream().allMatch(ChangeReplicator::hasSeenAllChanges));
   }
 
-  private ShardCopy first() {
+  private ShardCopy firstShard() {
     return shards.getFirst().copy;
   }
 
   private Map<Integer, Long> databasesLeftOut() throws InterruptedException {
-    return first().retrying(first().source::databasesLeftOut);
+    return firstShard().withRetries(firstShard().source::databasesLeftOut);
   }
 
   private void announceFullComparison() {
-    loop.whyUnverifiable()
+    loop.unverifiableReason()
         .filter(announcedReasons::add)
-        .ifPresent(why ->
-            host.problem(
-                "note: all keys will be compared after the writers stop, because " + why + "."));
+        .ifPresent(reason ->
+            host.printProblem(
+                "note: all keys will be compared after the writers stop, because " + reason + "."));
   }
 
   /** Returns whether the target already has keys, and throws if the settings forbid that. */
@@ -143,7 +143,7 @@ public final class RedisMigration implements AutoCloseable {
         }
         throw TransferException.failed(
             "%s has keys in database %d already."
-                .formatted(target.isOurs() ? "This cluster" : target.server(), database),
+                .formatted(target.isFlotilla() ? "This cluster" : target.server(), database),
             "--overwrite replaces those that the source has too. --prune also deletes the others.");
       }
     }
@@ -151,11 +151,11 @@ public final class RedisMigration implements AutoCloseable {
   }
 
   private long copyAll() throws InterruptedException {
-    Findings found = new Findings(settings.once() ? (_, _) -> {} : report::announce);
+    Findings findings = new Findings(settings.once() ? (_, _) -> {} : report::warnOnce);
     PassProgress progress = new PassProgress(host.progress("copied"), shards, false);
     for (ChangeReplicator shard : shards) {
       ShardCopy copy = shard.copy;
-      new KeyspacePass(copy, found, false)
+      new KeyspacePass(copy, findings, false)
           .copyAll((sourceKeys, targetKeys) -> {
             progress.advance(sourceKeys, targetKeys);
             if (!settings.once()) {
@@ -164,10 +164,11 @@ public final class RedisMigration implements AutoCloseable {
             return true;
           });
       SourceState after = copy.state();
-      hasLostKeys |= !copy.hasKeptItsData(after) && after.keys() < copy.first.lastingKeys();
+      hasLostKeys |=
+          !copy.hasSameDataset(after) && after.keys() < copy.initialState.persistentKeys();
     }
-    long copied = found.keys - found.omittedKeys();
-    host.line("%,d keys copied".formatted(copied));
+    long copied = findings.keys - findings.omittedKeys();
+    host.printLine("%,d keys copied".formatted(copied));
     return copied;
   }
 
@@ -176,14 +177,14 @@ public final class RedisMigration implements AutoCloseable {
    * are still the masters afterwards.
    */
   private CutoverOutcome cutOverAtCurrentMasters(boolean hadKeys) throws InterruptedException {
-    for (int attempt = 0; attempt <= MAX_FAILOVERS_AFTER_STOP; attempt++) {
+    for (int attempt = 0; attempt <= MAX_CUTOVER_FAILOVERS; attempt++) {
       long before = failovers();
-      CutoverOutcome end = attempt == 0 ? cutOver(hadKeys) : compareAll();
+      CutoverOutcome outcome = attempt == 0 ? cutOver(hadKeys) : compareAll();
       for (ChangeReplicator shard : shards) {
-        shard.copy.retrying(shard.copy.failovers::check);
+        shard.copy.withRetries(shard.copy.failovers::check);
       }
       if (failovers() == before) {
-        return end;
+        return outcome;
       }
     }
     throw TransferException.failed(
@@ -203,12 +204,12 @@ public final class RedisMigration implements AutoCloseable {
       if (shards.stream()
           .allMatch(shard ->
               shard.isVerified()
-                  && (mayHaveOwnKeys(hadKeys) || shard.found().remembersAllExtras()))) {
-        host.line("Comparing the latest changes.");
-        Optional<CutoverOutcome> end = new ShortCutover(shards, host).run();
-        if (end.isPresent()) {
-          end.get().shards().forEach(found -> found.omissions.forEach(report::omit));
-          return end.get();
+                  && (mayHaveUnrelatedKeys(hadKeys) || shard.findings().tracksAllExtras()))) {
+        host.printLine("Comparing the latest changes.");
+        Optional<CutoverOutcome> outcome = new IncrementalCutover(shards, host).run();
+        if (outcome.isPresent()) {
+          outcome.get().shards().forEach(findings -> findings.omissions.forEach(report::omit));
+          return outcome.get();
         }
       }
       for (ChangeReplicator shard : shards) {
@@ -219,7 +220,7 @@ public final class RedisMigration implements AutoCloseable {
   }
 
   private CutoverOutcome compareAll() throws InterruptedException {
-    host.line("Comparing both sides.");
+    host.printLine("Comparing both sides.");
     return new FullCutover(shards, settings.prunes(), host, report::omit).run();
   }
 
@@ -232,15 +233,16 @@ public final class RedisMigration implements AutoCloseable {
     Set<String> missing = new LinkedHashSet<>();
     for (int i = 0; i < shards.size(); i++) {
       ShardCopy copy = shards.get(i).copy;
-      CopiedLibraries own = libraries.get(i);
+      LibraryCopier copier = libraries.get(i);
       missing.addAll(
-          copy.retrying(() ->
-              own.copy(
-                  copy.source.server.in(0),
+          copy.withRetries(() ->
+              copier.copy(
+                  copy.source.server.inDatabase(0),
                   copy.source.state(),
-                  copy.target.server().in(0),
+                  copy.target.server().inDatabase(0),
                   loads)));
-      missing.addAll(copy.retrying(() -> MissingFeatures.ofServer(copy.source.server.in(0))));
+      missing.addAll(
+          copy.withRetries(() -> MissingFeatures.searchIndexes(copy.source.server.inDatabase(0))));
     }
     return missing;
   }
@@ -248,44 +250,47 @@ public final class RedisMigration implements AutoCloseable {
   /**
    * Returns the reasons why the sides are not equal, other than individual keys and active writers.
    */
-  private List<String> obstacles(CutoverOutcome end, boolean leavesDatabases)
+  private List<String> findBlockers(CutoverOutcome outcome, boolean skipsDatabases)
       throws InterruptedException {
-    List<String> obstacles =
+    List<String> blockers =
         new ArrayList<>(
-            end.shards().stream().flatMap(shard -> shard.doubts.stream()).distinct().toList());
-    if (end.any(Findings::mayLackKeys)) {
-      obstacles.add(first().target.evictionObstacle());
+            outcome.shards().stream()
+                .flatMap(shard -> shard.sourceProblems.stream())
+                .distinct()
+                .toList());
+    if (outcome.any(Findings::mayLackKeys)) {
+      blockers.add(firstShard().target.evictionError());
     }
     if (IntStream.range(0, shards.size())
-        .anyMatch(i -> !shards.get(i).copy.hasKeptItsData(end.states().get(i)))) {
+        .anyMatch(i -> !shards.get(i).copy.hasSameDataset(outcome.states().get(i)))) {
       String restart = "The source may have restarted or failed over during the copy";
-      if (hasLostKeys || end.sum(Findings::extraKeys) > 0) {
-        obstacles.add(restart + ", and lost keys. If it has all of them, copy again with --prune.");
+      if (hasLostKeys || outcome.sum(Findings::extraKeys) > 0) {
+        blockers.add(restart + ", and lost keys. If it has all of them, copy again with --prune.");
       } else {
-        host.problem("warning: " + restart + ". The copy has the values that it has now.");
+        host.printProblem("warning: " + restart + ". The copy has the values that it has now.");
       }
     }
     if (!settings.prunes()
         && IntStream.range(0, shards.size())
-            .anyMatch(i -> shards.get(i).hasMissedDeletions(end.shards().get(i)))) {
-      obstacles.add(
+            .anyMatch(i -> shards.get(i).hasMissedDeletions(outcome.shards().get(i)))) {
+      blockers.add(
           "Keys may have been deleted at the source without a notification, and their copies remain.");
     }
     // Functions and indexes belong to a whole server. If some keys are not migrated, they may serve
     // another application.
-    boolean leavesKeys =
-        !first().scope.isWhole()
-            && (leavesDatabases
-                || !first().target.isOurs()
+    boolean skipsKeys =
+        !firstShard().scope.isUnfiltered()
+            && (skipsDatabases
+                || !firstShard().target.isFlotilla()
                 || shards.stream().anyMatch(shard -> shard.copy.hasSeenOtherPrefix()));
-    for (String missing : missingFeatures(!leavesKeys)) {
-      if (leavesKeys) {
-        host.problem("warning: not copied: " + missing);
+    for (String missing : missingFeatures(!skipsKeys)) {
+      if (skipsKeys) {
+        host.printProblem("warning: not copied: " + missing);
       } else {
-        obstacles.add("not copied: " + missing);
+        blockers.add("not copied: " + missing);
       }
     }
-    return obstacles;
+    return blockers;
   }
 
   @Override

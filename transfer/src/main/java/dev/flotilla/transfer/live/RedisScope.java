@@ -19,14 +19,14 @@ public record RedisScope(@Nullable Integer database, String prefix, @Nullable Bi
 
   /** Returns the slots of the node that sent the given CLUSTER NODES reply. */
   public static BitSet ownSlots(String nodes) {
-    return slots(ownWords(nodes));
+    return slots(ownSlotFields(nodes));
   }
 
   /** Parses the slot numbers and ranges among the fields of a CLUSTER NODES line. */
-  static BitSet slots(Stream<String> words) {
+  static BitSet slots(Stream<String> fields) {
     BitSet slots = new BitSet(SLOTS);
-    words
-        .filter(word -> word.matches("\\d{1,5}(-\\d{1,5})?"))
+    fields
+        .filter(field -> field.matches("\\d{1,5}(-\\d{1,5})?"))
         .map(range -> range.split("-", -1))
         .forEach(ends ->
             slots.set(Integer.parseInt(ends[0]), Integer.parseInt(ends[ends.length - 1]) + 1));
@@ -37,38 +37,39 @@ public record RedisScope(@Nullable Integer database, String prefix, @Nullable Bi
    * Returns whether the node that sent a CLUSTER NODES reply owns exactly the given slots, and is
    * not importing or migrating any.
    */
-  static boolean keeps(String nodes, BitSet slots) {
-    return ownSlots(nodes).equals(slots) && ownWords(nodes).noneMatch(word -> word.startsWith("["));
+  static boolean hasStableSlots(String nodes, BitSet slots) {
+    return ownSlots(nodes).equals(slots)
+        && ownSlotFields(nodes).noneMatch(field -> field.startsWith("["));
   }
 
-  private static Stream<String> ownWords(String nodes) {
+  private static Stream<String> ownSlotFields(String nodes) {
     return nodes
         .lines()
         .map(line -> List.of(line.split(" ", -1)))
-        .filter(words -> words.size() > 8 && words.get(2).contains("myself"))
-        .flatMap(words -> words.stream().skip(8));
+        .filter(fields -> fields.size() > 8 && fields.get(2).contains("myself"))
+        .flatMap(fields -> fields.stream().skip(8));
   }
 
   /** Returns whether the scope has neither a database filter nor a prefix filter. */
-  boolean isWhole() {
+  boolean isUnfiltered() {
     return database == null && prefix.isEmpty();
   }
 
-  boolean has(int number) {
+  boolean includes(int number) {
     return database == null || database == number;
   }
 
-  boolean has(int number, ByteString key) {
-    return has(number) && hasName(key);
+  boolean includes(int number, ByteString key) {
+    return includes(number) && includesName(key);
   }
 
-  boolean hasName(ByteString key) {
+  boolean includesName(ByteString key) {
     return (prefix.isEmpty() || key.startsWith(ByteString.copyFromUtf8(prefix)))
         && (slots == null || slots.get(Slots.of(key)));
   }
 
   List<Integer> databasesBelow(int count) {
-    return IntStream.range(0, count).filter(this::has).boxed().toList();
+    return IntStream.range(0, count).filter(this::includes).boxed().toList();
   }
 
   /** Returns the MATCH pattern for SCAN. */

@@ -29,47 +29,51 @@ public record RedisShard(RedisEndpoint server, @Nullable BitSet slots) {
    * @param advice the advice to show if the masters do not cover all slots
    * @throws TransferException if the server is a Sentinel, or the masters do not cover all slots
    */
-  public static List<RedisShard> all(RedisEndpoint named, Map<String, String> info, String advice) {
+  public static List<RedisShard> discover(
+      RedisEndpoint endpoint, Map<String, String> info, String advice) {
     if ("sentinel".equals(info.get("redis_mode")) || "sentinel".equals(info.get("server_mode"))) {
       throw TransferException.failed(
-          named + " is a Sentinel.", sentinelAdvice(named.address(), info));
+          endpoint + " is a Sentinel.", sentinelAdvice(endpoint.address(), info));
     }
-    if (!isOfCluster(info)) {
-      return List.of(new RedisShard(named, null));
+    if (!isClusterNode(info)) {
+      return List.of(new RedisShard(endpoint, null));
     }
     List<RedisShard> masters = new ArrayList<>();
     BitSet covered = new BitSet();
-    List<RedisClusterNode> nodes = RedisClusterNode.parse(named.address(), named.clusterNodes());
+    List<RedisClusterNode> nodes =
+        RedisClusterNode.parse(endpoint.address(), endpoint.clusterNodes());
     for (RedisClusterNode node : nodes) {
       BitSet slots = node.slots();
       if (slots.isEmpty()) {
         continue;
       }
       if (slots.intersects(covered)) {
-        throw new RefusalException(named + " lists two masters for one slot");
+        throw new RefusalException(endpoint + " lists two masters for one slot");
       }
       covered.or(slots);
       RedisAddress address = node.address();
       if (address == null) {
-        throw new RefusalException(named + " lists a master without an address");
+        throw new RefusalException(endpoint + " lists a master without an address");
       }
       RedisEndpoint master =
-          address.equals(named.address()) ? named : named.at(address.host(), address.port());
+          address.equals(endpoint.address())
+              ? endpoint
+              : endpoint.withHost(address.host(), address.port());
       MasterLocator locator =
           new SlotOwnerLocator(
-              node, nodes, other -> clusterNodes(named.at(other.host(), other.port())));
-      masters.add(new RedisShard(master.following(locator), slots));
+              node, nodes, other -> clusterNodes(endpoint.withHost(other.host(), other.port())));
+      masters.add(new RedisShard(master.followMaster(locator), slots));
     }
     if (covered.cardinality() != RedisScope.SLOTS) {
       throw TransferException.failed(
           "%s belongs to a Redis Cluster whose masters have %,d of its 16,384 slots."
-              .formatted(named, covered.cardinality()),
+              .formatted(endpoint, covered.cardinality()),
           advice);
     }
     return masters;
   }
 
-  public static boolean isOfCluster(Map<String, String> info) {
+  public static boolean isClusterNode(Map<String, String> info) {
     return "1".equals(info.get("cluster_enabled"));
   }
 

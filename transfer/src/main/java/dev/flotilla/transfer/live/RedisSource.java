@@ -19,14 +19,14 @@ import java.util.stream.IntStream;
  * what was read is complete and current. A check that cannot establish this returns a message with
  * the cause and advice.
  */
-public sealed class RedisSource permits OwnSource {
+public sealed class RedisSource permits FlotillaSource {
   public static final String NO_MASTER =
       "The source is a replica that does not hear its master, so its keys may be outdated.";
   public static final String NO_MASTER_ADVICE =
       "Copy from the master. If that is lost for good, first run REPLICAOF NO ONE at the replica.";
 
   private static final int MAX_DATABASES = 1_024;
-  private static final Duration PAUSE = Duration.ofMillis(250);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
 
   /** The number of polls in one minute, which is Redis's default replication timeout. */
   private static final int MAX_POLLS = 240;
@@ -56,9 +56,9 @@ public sealed class RedisSource permits OwnSource {
    * servers list no databases, or only the first.
    */
   List<Integer> databases(SourceState state) {
-    Integer only = scope.database();
-    if (only != null) {
-      return List.of(only);
+    Integer selected = scope.database();
+    if (selected != null) {
+      return List.of(selected);
     }
     SortedSet<Integer> databases = state.listedDatabases();
     boolean isListed = !databases.isEmpty();
@@ -88,11 +88,11 @@ public sealed class RedisSource permits OwnSource {
   Optional<String> awaitMaster(MigrationHost host) throws InterruptedException {
     SourceState earlier = state();
     SourceState now = earlier;
-    for (int polls = 0; polls < MAX_POLLS && !now.lacksItsMaster(); polls++) {
-      if (now.hasHeardItsMasterSince(earlier)) {
+    for (int polls = 0; polls < MAX_POLLS && !now.isMasterLinkDown(); polls++) {
+      if (now.hadMasterContactSince(earlier)) {
         return Optional.empty();
       }
-      host.sleep(PAUSE);
+      host.sleep(POLL_INTERVAL);
       earlier = now;
       now = state();
     }
@@ -100,11 +100,11 @@ public sealed class RedisSource permits OwnSource {
   }
 
   /** Returns why the source may be missing keys in the given state, if there is such a reason. */
-  Optional<String> doubt(SourceState now) {
-    if (now.lacksItsMaster()) {
+  Optional<String> checkState(SourceState now) {
+    if (now.isMasterLinkDown()) {
       return Optional.of(NO_MASTER + " " + NO_MASTER_ADVICE);
     }
-    if (scope.slots() != null && !RedisScope.keeps(server.clusterNodes(), scope.slots())) {
+    if (scope.slots() != null && !RedisScope.hasStableSlots(server.clusterNodes(), scope.slots())) {
       return Optional.of(
           "The source's slots move, or have moved. Copy every master again when they rest.");
     }
@@ -118,16 +118,19 @@ public sealed class RedisSource permits OwnSource {
    * @param seen the number of keys that the scan of the database returned
    * @param before the source's state when that scan began
    */
-  Optional<String> doubtOfScan(int database, long seen, SourceState before) {
+  Optional<String> checkScan(int database, long seen, SourceState before) {
     if (!scope.prefix().isEmpty()) {
       return Optional.empty();
     }
-    OptionalLong listed = before.lastingKeys(database);
+    OptionalLong listed = before.persistentKeys(database);
     long counted = 0;
     if (listed.isEmpty()) {
-      counted = server.in(database).ask("DBSIZE") instanceof Reply.Int size ? size.value() : 0;
+      counted =
+          server.inDatabase(database).tryCall("DBSIZE") instanceof Reply.Int size
+              ? size.value()
+              : 0;
     } else if (seen < listed.getAsLong()) {
-      counted = Math.min(listed.getAsLong(), state().lastingKeys(database).orElse(0));
+      counted = Math.min(listed.getAsLong(), state().persistentKeys(database).orElse(0));
     }
     return seen >= counted
         ? Optional.empty()
@@ -139,7 +142,7 @@ public sealed class RedisSource permits OwnSource {
   /** Returns the number of keys in a database, or 0 if the server rejects the request. */
   long size(int database) {
     return server.select(database).isEmpty()
-            && server.in(database).ask("DBSIZE") instanceof Reply.Int size
+            && server.inDatabase(database).tryCall("DBSIZE") instanceof Reply.Int size
         ? size.value()
         : 0;
   }
@@ -153,12 +156,12 @@ public sealed class RedisSource permits OwnSource {
       // Some servers reply OK to any SELECT, but stay in their only database.
       if (server.select(-1).isPresent()) {
         IntStream.range(0, CommandContext.DATABASES)
-            .filter(database -> !scope.has(database))
+            .filter(database -> !scope.includes(database))
             .forEach(database -> sizes.computeIfAbsent(database, this::size));
       }
       sizes
           .entrySet()
-          .removeIf(database -> database.getValue() == 0 || scope.has(database.getKey()));
+          .removeIf(database -> database.getValue() == 0 || scope.includes(database.getKey()));
     }
     return sizes;
   }

@@ -12,13 +12,13 @@ import java.util.function.BooleanSupplier;
  */
 final class ReplicationLoop {
   private static final Duration INTERVAL = Duration.ofMillis(200);
-  private static final Duration STOP_POLL = Duration.ofMillis(20);
+  private static final Duration STOP_POLL_INTERVAL = Duration.ofMillis(20);
 
   /**
    * The round duration below which replication counts as caught up. A longer round shows that
    * changes arrive about as fast as they are copied.
    */
-  private static final Duration CAUGHT_UP = Duration.ofSeconds(2);
+  private static final Duration CAUGHT_UP_THRESHOLD = Duration.ofSeconds(2);
 
   private static final int MAX_ROUNDS_TO_CATCH_UP = 10;
 
@@ -64,18 +64,19 @@ final class ReplicationLoop {
     boolean hasPrompted = false;
     for (int slowRounds = 0; !isStopped.getAsBoolean(); ) {
       if (shards.stream().anyMatch(ChangeReplicator::needsComparison)) {
-        hasPrompted &= whyUnverifiable().isPresent();
+        hasPrompted &= unverifiableReason().isPresent();
         compare(isStopped);
       }
       replicate();
       afterRound.run();
       boolean isReady =
-          whyUnverifiable().isPresent()
+          unverifiableReason().isPresent()
               || shards.stream().noneMatch(ChangeReplicator::needsComparison);
       if (!hasPrompted
           && !isStopped.getAsBoolean()
           && isReady
-          && (roundNanos < CAUGHT_UP.toNanos() || ++slowRounds >= MAX_ROUNDS_TO_CATCH_UP)) {
+          && (roundNanos < CAUGHT_UP_THRESHOLD.toNanos()
+              || ++slowRounds >= MAX_ROUNDS_TO_CATCH_UP)) {
         beforePrompt.run();
         prompt();
         hasPrompted = true;
@@ -86,7 +87,7 @@ final class ReplicationLoop {
         progress.update(changes, 0);
       }
       do {
-        host.sleep(STOP_POLL);
+        host.sleep(STOP_POLL_INTERVAL);
       } while (!isStopped.getAsBoolean()
           && host.nanoTime() - endedAtNanos + roundNanos < INTERVAL.toNanos());
     }
@@ -96,12 +97,12 @@ final class ReplicationLoop {
    * Returns why the shards cannot be verified in advance, so that the cutover must compare all
    * keys.
    */
-  Optional<String> whyUnverifiable() {
-    return shards.stream().flatMap(shard -> shard.whyUnverifiable().stream()).findFirst();
+  Optional<String> unverifiableReason() {
+    return shards.stream().flatMap(shard -> shard.unverifiableReason().stream()).findFirst();
   }
 
   private void compare(BooleanSupplier isStopped) throws InterruptedException {
-    if (whyUnverifiable().isEmpty()) {
+    if (unverifiableReason().isEmpty()) {
       host.prompt("Verifying all keys. Let the writers run.");
     }
     List<ChangeReplicator> due = shards.stream().filter(ChangeReplicator::needsComparison).toList();
@@ -112,25 +113,25 @@ final class ReplicationLoop {
         replicateIfDue();
         // If the cutover is requested early, finishing this scan is still fastest, provided that it
         // can verify the shards.
-        return !isStopped.getAsBoolean() || whyUnverifiable().isEmpty();
+        return !isStopped.getAsBoolean() || unverifiableReason().isEmpty();
       });
     }
   }
 
   private void prompt() {
-    if (roundNanos >= CAUGHT_UP.toNanos()) {
-      host.problem(
+    if (roundNanos >= CAUGHT_UP_THRESHOLD.toNanos()) {
+      host.printProblem(
           "warning: the copy stays about %s behind the writers."
-              .formatted(CopyProgress.rounded(Duration.ofNanos(roundNanos))));
+              .formatted(CopyProgress.formatEstimate(Duration.ofNanos(roundNanos))));
     }
     for (ChangeReplicator shard : shards) {
       Duration cost = shard.dirty.costOfLargeKeys();
-      if (cost.compareTo(CAUGHT_UP) >= 0) {
-        host.problem(
+      if (cost.compareTo(CAUGHT_UP_THRESHOLD) >= 0) {
+        host.printProblem(
             "warning: large keys keep changing, such as %s. They take about %s after the stop."
                 .formatted(
                     MigrationReport.describe(shard.dirty.slowestKey().orElseThrow()),
-                    CopyProgress.rounded(cost)));
+                    CopyProgress.formatEstimate(cost)));
       }
     }
     host.prompt("Changes follow. Stop the source's writers, then press Ctrl-C.");

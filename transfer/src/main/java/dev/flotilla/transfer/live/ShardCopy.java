@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.transfer.resp.DeltaSync;
-import dev.flotilla.transfer.resp.FieldDeadlines;
+import dev.flotilla.transfer.resp.FieldExpiryReader;
 import dev.flotilla.transfer.resp.ListSync;
 import dev.flotilla.transfer.resp.OutageException;
 import dev.flotilla.transfer.resp.RedisEndpoint;
@@ -44,7 +44,7 @@ public final class ShardCopy implements AutoCloseable {
   private static final int MAX_BATCH_NAME_BYTES = 128 << 10;
 
   private static final Duration MAX_OUTAGE = Duration.ofMinutes(5);
-  private static final Duration PAUSE = Duration.ofMillis(250);
+  private static final Duration RETRY_DELAY = Duration.ofMillis(250);
 
   /** An operation that is safe to retry from the start. */
   interface Step<T> {
@@ -61,24 +61,24 @@ public final class ShardCopy implements AutoCloseable {
   final RedisScope scope;
 
   /** The source's state when the migration began. */
-  final SourceState first;
+  final SourceState initialState;
 
   final FailoverMonitor failovers;
   final CopiedNames copiedNames;
-  final ListHashCache lists = new ListHashCache();
+  final ListHashCache listHashes = new ListHashCache();
   private final MigrationHost host;
-  private BiConsumer<Integer, RespKey> readKeys = (_, _) -> {};
+  private BiConsumer<Integer, RespKey> readListener = (_, _) -> {};
   private int batchKeys = FIRST_BATCH_KEYS;
-  private @Nullable DirectWrites direct;
+  private @Nullable DirectWrites directWrites;
   private @Nullable DirectReads directReads;
 
   /**
    * The handling of hash field expiry, or null until the servers have been probed with the first
    * key.
    */
-  private @Nullable FieldDeadlines deadlines;
+  private @Nullable FieldExpiryReader fieldExpiry;
 
-  private @Nullable String whyDeadlinesAreLost;
+  private @Nullable String fieldExpiryLossReason;
   private long outages;
   private boolean hasSeenOtherPrefix;
 
@@ -89,23 +89,25 @@ public final class ShardCopy implements AutoCloseable {
   private SourceState atScanStart;
 
   /** Whether the source has restarted or failed over since {@link #atScanStart}. */
-  private boolean isReplaced;
+  private boolean isSourceReplaced;
 
   /** The latest state of the original source, or of a replica that was promoted in its place. */
-  private SourceState lineage;
+  private SourceState trustedState;
 
-  private long failoversOfLineage;
+  private long failoversAtTrustedState;
 
-  public ShardCopy(RedisSource source, SourceState first, CopyTarget target, MigrationHost host) {
+  public ShardCopy(
+      RedisSource source, SourceState initialState, CopyTarget target, MigrationHost host) {
     this.source = source;
     this.target = target;
     this.scope = source.scope;
-    this.first = first;
-    this.atScanStart = first;
-    this.lineage = first;
+    this.initialState = initialState;
+    this.atScanStart = initialState;
+    this.trustedState = initialState;
     this.copiedNames = new CopiedNames();
     this.host = host;
-    this.failovers = new FailoverMonitor(target.isOurs() ? source.server : target.server(), host);
+    this.failovers =
+        new FailoverMonitor(target.isFlotilla() ? source.server : target.server(), host);
   }
 
   /**
@@ -113,7 +115,7 @@ public final class ShardCopy implements AutoCloseable {
    * off, or null for none.
    */
   public ShardCopy withDirectWrites(@Nullable DirectWrites writes) {
-    direct = writes;
+    directWrites = writes;
     return this;
   }
 
@@ -125,11 +127,11 @@ public final class ShardCopy implements AutoCloseable {
 
   /** Sets a listener that is notified of each key subsequently read from the source. */
   void onRead(BiConsumer<Integer, RespKey> listener) {
-    readKeys = listener;
+    readListener = listener;
   }
 
   /** Runs a step, and retries it while a server restarts or has no leader. */
-  <T> T retrying(Step<T> step) throws InterruptedException {
+  <T> T withRetries(Step<T> step) throws InterruptedException {
     long firstFailure = 0;
     for (int attempt = 1; ; attempt++) {
       try {
@@ -142,7 +144,7 @@ public final class ShardCopy implements AutoCloseable {
         outages++;
         if (attempt == 1) {
           firstFailure = host.nanoTime();
-          host.problem(
+          host.printProblem(
               "%s; trying again for up to %d minutes"
                   .formatted(e.getMessage(), MAX_OUTAGE.toMinutes()));
         } else if (host.nanoTime() - firstFailure > MAX_OUTAGE.toNanos()) {
@@ -150,23 +152,23 @@ public final class ShardCopy implements AutoCloseable {
         } else if (host.nanoTime() - firstFailure > RedisLink.CALL_TIMEOUT.toNanos()) {
           close(); // a new connection may reach a healthy server
         }
-        host.sleep(PAUSE);
+        host.sleep(RETRY_DELAY);
       }
     }
   }
 
   SourceState state() throws InterruptedException {
-    return retrying(this::readState);
+    return withRetries(this::readState);
   }
 
   private SourceState readState() {
     SourceState now = source.state();
     // Require an observed failover: a master restarted from an old snapshot also reports the old
     // replication id, but keeps its address.
-    if (now.continues(lineage)
-        || (failovers.count() > failoversOfLineage && now.wasPromotedFrom(lineage))) {
-      lineage = now;
-      failoversOfLineage = failovers.count();
+    if (now.isSameInstanceAs(trustedState)
+        || (failovers.count() > failoversAtTrustedState && now.wasPromotedFrom(trustedState))) {
+      trustedState = now;
+      failoversAtTrustedState = failovers.count();
     }
     return now;
   }
@@ -174,8 +176,8 @@ public final class ShardCopy implements AutoCloseable {
   /**
    * Returns false if the source has restarted, or was replaced by a server other than its replica.
    */
-  boolean hasKeptItsData(SourceState latest) {
-    return latest.continues(lineage);
+  boolean hasSameDataset(SourceState latest) {
+    return latest.isSameInstanceAs(trustedState);
   }
 
   /**
@@ -184,7 +186,7 @@ public final class ShardCopy implements AutoCloseable {
    */
   SourceState beginScan() throws InterruptedException {
     atScanStart = state();
-    isReplaced = false;
+    isSourceReplaced = false;
     return atScanStart;
   }
 
@@ -193,8 +195,8 @@ public final class ShardCopy implements AutoCloseable {
     return hasSeenOtherPrefix;
   }
 
-  boolean isReplaced() {
-    return isReplaced;
+  boolean isSourceReplaced() {
+    return isSourceReplaced;
   }
 
   /**
@@ -211,30 +213,34 @@ public final class ShardCopy implements AutoCloseable {
    *
    * @param isTracked whether the writes must use the Redis connection, so that client tracking
    *     (with NOLOOP) ignores them
-   * @param setsAside selects the keys to skip
+   * @param skip selects the keys to skip
    */
   Map<ByteString, String> write(
-      int database, List<ByteString> keys, boolean isTracked, Predicate<RespKey> setsAside)
+      int database, List<ByteString> keys, boolean isTracked, Predicate<RespKey> skip)
       throws InterruptedException {
-    return retrying(() -> {
+    return withRetries(() -> {
       TargetClock clock = clockOf(target.server());
       List<RespKey> read = new ArrayList<>(open(database, keys, clock));
       if (database >= target.databases()) {
         return read.stream()
             .filter(key -> !key.isAbsent())
-            .collect(Collectors.toMap(RespKey::name, _ -> target.lacksDatabase(), (one, _) -> one));
+            .collect(
+                Collectors.toMap(
+                    RespKey::name, _ -> target.missingDatabaseMessage(), (one, _) -> one));
       }
       // A key that is absent after the source was restarted or replaced was lost, not deleted.
       if (read.stream().anyMatch(RespKey::isAbsent)
-          && !source.state().continues(atScanStart)
-          && !hasKeptItsData(readState())) {
-        isReplaced = true;
+          && !source.state().isSameInstanceAs(atScanStart)
+          && !hasSameDataset(readState())) {
+        isSourceReplaced = true;
         read.removeIf(RespKey::isAbsent);
       }
-      read.removeIf(setsAside);
-      read.forEach(key -> lists.remove(new DatabaseKey(database, key.name())));
+      read.removeIf(skip);
+      read.forEach(key -> listHashes.remove(new DatabaseKey(database, key.name())));
       List<RespKey> rest =
-          isTracked || direct == null ? read : direct.write(database, read, target.maxValueBytes());
+          isTracked || directWrites == null
+              ? read
+              : directWrites.write(database, read, target.maxValueBytes());
       return RespTarget.copy(database, rest, writer(database, clock));
     });
   }
@@ -242,17 +248,20 @@ public final class ShardCopy implements AutoCloseable {
   DeltaSync.Result writeDelta(DatabaseKey key, boolean keepsOldEntries)
       throws InterruptedException {
     long outagesBefore = outages;
-    return retrying(() -> {
+    return withRetries(() -> {
       TargetClock clock = clockOf(target.server());
       RespKey original = open(key.database(), List.of(key.name()), clock).getFirst();
-      long[] known = lists.remove(key);
+      long[] known = listHashes.remove(key);
       if (original.type() == KeyType.LIST) {
         ListSync sync =
             new ListSync(
-                original, known, target.server().in(key.database()), writer(key.database(), clock));
+                original,
+                known,
+                target.server().inDatabase(key.database()),
+                writer(key.database(), clock));
         DeltaSync.Result result = sync.run();
         if (result == DeltaSync.Result.UPDATED || result == DeltaSync.Result.WAS_EQUAL) {
-          lists.put(key, sync.hashes());
+          listHashes.put(key, sync.hashes());
         }
         return result;
       }
@@ -262,20 +271,20 @@ public final class ShardCopy implements AutoCloseable {
           DeltaSync.run(
               original,
               keepsOldEntries && outages == outagesBefore,
-              target.server().in(key.database()),
+              target.server().inDatabase(key.database()),
               writer(key.database(), clock));
       // Fields that expire between the reads of a delta look like differences.
       return result == DeltaSync.Result.DIFFERS
               && original.type() == KeyType.HASH
-              && whyDeadlinesAreLost == null
-              && differing(key.database(), List.of(key.name())).isEmpty()
+              && fieldExpiryLossReason == null
+              && findDiffering(key.database(), List.of(key.name())).isEmpty()
           ? DeltaSync.Result.UPDATED
           : result;
     });
   }
 
-  List<ByteString> differing(int database, List<ByteString> keys) throws InterruptedException {
-    return retrying(() -> {
+  List<ByteString> findDiffering(int database, List<ByteString> keys) throws InterruptedException {
+    return withRetries(() -> {
       List<RespKey> originals = open(database, keys, host::currentTimeMillis);
       if (database >= target.databases()) {
         return originals.stream().filter(key -> !key.isAbsent()).map(RespKey::name).toList();
@@ -283,7 +292,7 @@ public final class ShardCopy implements AutoCloseable {
       Map<ByteString, RespKey> copies =
           readDirectly(target.server(), database, keys, host::currentTimeMillis);
       RespKey.openCopies(
-              target.server().in(database),
+              target.server().inDatabase(database),
               originals.stream().filter(key -> !copies.containsKey(key.name())).toList())
           .forEach(key -> copies.put(key.name(), key));
       return originals.stream()
@@ -299,25 +308,26 @@ public final class ShardCopy implements AutoCloseable {
    */
   Map<ByteString, String> expiringFields(int database, List<ByteString> keys, SourceState state)
       throws InterruptedException {
-    String reason = whyDeadlinesAreLost;
-    return retrying(() ->
+    String reason = fieldExpiryLossReason;
+    return withRetries(() ->
         reason != null
-                && MissingFeatures.mayExpireFields(source.server.in(database), state, database)
-            ? MissingFeatures.expiringFields(source.server.in(database), keys, reason)
+                && MissingFeatures.mayExpireFields(
+                    source.server.inDatabase(database), state, database)
+            ? MissingFeatures.expiringFields(source.server.inDatabase(database), keys, reason)
             : Map.of());
   }
 
   /** Returns the given keys that exist in the target and are not about to expire. */
-  List<ByteString> lastingInTarget(int database, List<ByteString> keys)
+  List<ByteString> longLivedInTarget(int database, List<ByteString> keys)
       throws InterruptedException {
-    return retrying(() ->
+    return withRetries(() ->
         RespKey.open(
-                target.server().in(database),
+                target.server().inDatabase(database),
                 keys,
                 host::currentTimeMillis,
-                deadlinesAt(target.server()))
+                fieldExpiryFor(target.server()))
             .stream()
-            .filter(key -> !key.isGoneOrAboutTo())
+            .filter(key -> !key.isAbsentOrExpiring())
             .map(RespKey::name)
             .toList());
   }
@@ -327,7 +337,7 @@ public final class ShardCopy implements AutoCloseable {
     Map<ByteString, RespKey> known =
         readDirectly(source.server, database, names, host::currentTimeMillis);
     Iterator<Reply> rest =
-        source.server.in(database).each("TYPE", without(names, known)).iterator();
+        source.server.inDatabase(database).callForEachKey("TYPE", without(names, known)).iterator();
     return names.stream()
         .map(name -> {
           RespKey key = known.get(name);
@@ -346,13 +356,15 @@ public final class ShardCopy implements AutoCloseable {
       RedisEndpoint server, int database, List<ByteString> names, LongSupplier clock) {
     if (directReads == null
         || names.isEmpty()
-        || target.isOurs() != server.equals(target.server())) {
+        || target.isFlotilla() != server.equals(target.server())) {
       return new HashMap<>();
     }
-    RedisLink link = server.in(database);
+    RedisLink link = server.inDatabase(database);
     return directReads.read(
         database,
-        names.stream().map(name -> RespKey.absent(link, name, clock, deadlinesAt(server))).toList(),
+        names.stream()
+            .map(name -> RespKey.absent(link, name, clock, fieldExpiryFor(server)))
+            .toList(),
         clockOf(server));
   }
 
@@ -360,39 +372,42 @@ public final class ShardCopy implements AutoCloseable {
     return names.stream().filter(name -> !known.containsKey(name)).toList();
   }
 
-  private void probeDeadlines(int database, ByteString key) {
-    whyDeadlinesAreLost =
-        MissingFeatures.whyDeadlinesAreLost(
-            source.server.in(database), target, target.server().in(database), key);
-    deadlines =
-        whyDeadlinesAreLost == null
-            ? FieldDeadlines.between(clockOf(source.server), clockOf(target.server()))
-            : FieldDeadlines.IGNORED;
+  private void probeFieldExpiry(int database, ByteString key) {
+    fieldExpiryLossReason =
+        MissingFeatures.fieldExpiryLossReason(
+            source.server.inDatabase(database), target, target.server().inDatabase(database), key);
+    fieldExpiry =
+        fieldExpiryLossReason == null
+            ? FieldExpiryReader.between(clockOf(source.server), clockOf(target.server()))
+            : FieldExpiryReader.IGNORED;
   }
 
-  private FieldDeadlines deadlinesAt(RedisEndpoint server) {
-    FieldDeadlines ofSource = Objects.requireNonNullElse(deadlines, FieldDeadlines.IGNORED);
-    return server.equals(source.server) ? ofSource : ofSource.ofTarget();
+  private FieldExpiryReader fieldExpiryFor(RedisEndpoint server) {
+    FieldExpiryReader ofSource = Objects.requireNonNullElse(fieldExpiry, FieldExpiryReader.IGNORED);
+    return server.equals(source.server) ? ofSource : ofSource.forTarget();
   }
 
   private List<RespKey> open(int database, List<ByteString> names, LongSupplier clock) {
-    if (deadlines == null && !names.isEmpty() && database < target.databases()) {
-      probeDeadlines(database, names.getFirst());
+    if (fieldExpiry == null && !names.isEmpty() && database < target.databases()) {
+      probeFieldExpiry(database, names.getFirst());
     }
     Map<ByteString, RespKey> known = readDirectly(source.server, database, names, clock);
     List<RespKey> keys = new ArrayList<>(known.values());
     keys.addAll(
         RespKey.open(
-            source.server.in(database), without(names, known), clock, deadlinesAt(source.server)));
+            source.server.inDatabase(database),
+            without(names, known),
+            clock,
+            fieldExpiryFor(source.server)));
     for (RespKey key : keys) {
-      readKeys.accept(database, key);
+      readListener.accept(database, key);
       if (key.type() != null) {
         copiedNames.add(database, key.name());
       }
     }
     // Adapt the batch size to the values, because a value that exceeds the reply memory limit is
     // transferred twice.
-    long fitting = keys.stream().filter(key -> !key.lackedRoom()).count();
+    long fitting = keys.stream().filter(key -> !key.wasFirstPageDropped()).count();
     if (fitting < keys.size() - 1) {
       batchKeys = (int) Math.max(1, fitting / 2);
     } else if (keys.size() >= batchKeys) {
@@ -402,12 +417,12 @@ public final class ShardCopy implements AutoCloseable {
   }
 
   private TargetClock clockOf(RedisEndpoint server) {
-    return new TargetClock(server.ask("TIME"), host::nanoTime, host.currentTimeMillis());
+    return new TargetClock(server.tryCall("TIME"), host::nanoTime, host.currentTimeMillis());
   }
 
   private RespWriter writer(int database, TargetClock clock) {
     return new RespWriter(
-        target.server().in(database), target.maxValueBytes(), target.isOurs(), clock);
+        target.server().inDatabase(database), target.maxValueBytes(), target.isFlotilla(), clock);
   }
 
   /**
@@ -418,16 +433,16 @@ public final class ShardCopy implements AutoCloseable {
     long seen = 0;
     String cursor = "0";
     do {
-      boolean listsAll = target.isOurs() && server.equals(source.server) && !hasSeenOtherPrefix;
+      boolean listsAll = target.isFlotilla() && server.equals(source.server) && !hasSeenOtherPrefix;
       // Redis may return slightly more keys than COUNT, and they should still fit in one batch.
       Object[] scan = {
         "SCAN", cursor, "MATCH", listsAll ? "*" : scope.pattern(), "COUNT", MAX_BATCH_KEYS - 20
       };
-      Reply page = retrying(() -> server.in(database).call(scan));
+      Reply page = withRetries(() -> server.inDatabase(database).call(scan));
       List<ByteString> all = RedisReplies.strings(RedisReplies.item(page, 1));
       seen += all.size();
-      hasSeenOtherPrefix |= listsAll && !all.stream().allMatch(scope::hasName);
-      if (!inBatches(all.stream().filter(scope::hasName).toList(), visitor)) {
+      hasSeenOtherPrefix |= listsAll && !all.stream().allMatch(scope::includesName);
+      if (!inBatches(all.stream().filter(scope::includesName).toList(), visitor)) {
         return -1;
       }
       cursor = RedisReplies.text(RedisReplies.item(page, 0));

@@ -22,7 +22,7 @@ final class SlotOwnerLocator implements MasterLocator {
    * The number of nodes to query. One is not enough, because a master may not know yet that it was
    * replaced.
    */
-  private static final int WANTED_ANSWERS = 2;
+  private static final int WANTED_RESPONSES = 2;
 
   private final Function<RedisAddress, String> clusterNodes;
   private final List<RedisAddress> nodes;
@@ -48,28 +48,28 @@ final class SlotOwnerLocator implements MasterLocator {
     Set<RedisAddress> order =
         new LinkedHashSet<>(List.of(Objects.requireNonNull(master.address())));
     order.addAll(nodes);
-    int answers = 0;
+    int responses = 0;
     String failure = "";
-    for (Iterator<RedisAddress> rest = order.iterator();
-        rest.hasNext() && answers < WANTED_ANSWERS; ) {
-      RedisAddress node = rest.next();
+    for (Iterator<RedisAddress> candidates = order.iterator();
+        candidates.hasNext() && responses < WANTED_RESPONSES; ) {
+      RedisAddress node = candidates.next();
       try {
-        ask(node);
-        answers++;
+        query(node);
+        responses++;
       } catch (OutageException | RefusalException e) {
         failure = String.valueOf(e.getMessage());
         nodes.remove(node);
         nodes.addLast(node);
       }
     }
-    if (answers == 0) {
+    if (responses == 0) {
       throw new OutageException(
           "no node of the Redis Cluster confirms its master: " + failure, null);
     }
     return Objects.requireNonNull(master.address());
   }
 
-  private void ask(RedisAddress node) {
+  private void query(RedisAddress node) {
     List<RedisClusterNode> owners =
         RedisClusterNode.parse(node, clusterNodes.apply(node)).stream()
             .filter(RedisClusterNode::hasSlots)

@@ -21,26 +21,28 @@ public record SourceState(Map<String, String> info, long connection) {
   private static final Pattern DATABASE = Pattern.compile("db\\d{1,9}");
 
   boolean isLoading() {
-    return is("loading", "1") || is("async_loading", "1");
+    return fieldEquals("loading", "1") || fieldEquals("async_loading", "1");
   }
 
   public boolean isReplica() {
-    return is("role", "slave") || is("role", "replica");
+    return fieldEquals("role", "slave") || fieldEquals("role", "replica");
   }
 
-  public boolean lacksItsMaster() {
-    return isReplica() && (is("master_link_status", "down") || is("master_sync_in_progress", "1"));
+  public boolean isMasterLinkDown() {
+    return isReplica()
+        && (fieldEquals("master_link_status", "down")
+            || fieldEquals("master_sync_in_progress", "1"));
   }
 
   /**
    * Returns whether a replica has received data from its master since {@code earlier}; even an idle
    * master sends pings. Returns true for a master, or if INFO does not say.
    */
-  boolean hasHeardItsMasterSince(SourceState earlier) {
-    OptionalLong silence = number("master_last_io_seconds_ago");
+  boolean hadMasterContactSince(SourceState earlier) {
+    OptionalLong idleSeconds = number("master_last_io_seconds_ago");
     return !isReplica()
-        || silence.isEmpty()
-        || silence.getAsLong() < earlier.number("master_last_io_seconds_ago").orElse(0)
+        || idleSeconds.isEmpty()
+        || idleSeconds.getAsLong() < earlier.number("master_last_io_seconds_ago").orElse(0)
         || !number("master_repl_offset").equals(earlier.number("master_repl_offset"));
   }
 
@@ -48,12 +50,12 @@ public record SourceState(Map<String, String> info, long connection) {
    * Returns whether neither the server nor its master has restarted or failed over since {@code
    * earlier}. Without a {@code run_id}, only an uninterrupted connection proves that.
    */
-  boolean continues(SourceState earlier) {
+  boolean isSameInstanceAs(SourceState earlier) {
     return (info.containsKey("run_id")
-            ? agrees(earlier, "run_id")
+            ? hasSameField(earlier, "run_id")
             : connection == earlier.connection)
-        && agrees(earlier, "role")
-        && (!isReplica() || agrees(earlier, "master_replid"));
+        && hasSameField(earlier, "role")
+        && (!isReplica() || hasSameField(earlier, "master_replid"));
   }
 
   /**
@@ -63,10 +65,10 @@ public record SourceState(Map<String, String> info, long connection) {
    */
   boolean wasWrittenSince(SourceState earlier) {
     return !Stream.of("rdb_changes_since_last_save", "rdb_last_save_time", "evicted_keys")
-        .allMatch(field -> agrees(earlier, field));
+        .allMatch(field -> hasSameField(earlier, field));
   }
 
-  boolean countsWrites() {
+  boolean hasWriteCounter() {
     return number("rdb_changes_since_last_save").isPresent();
   }
 
@@ -85,15 +87,15 @@ public record SourceState(Map<String, String> info, long connection) {
    * Returns the number of keys without a TTL. The count of the other keys is unreliable, because it
    * includes expired keys for a while.
    */
-  OptionalLong lastingKeys(int database) {
+  OptionalLong persistentKeys(int database) {
     Optional<Long> keys = count(database, "keys");
     return keys.isEmpty()
         ? OptionalLong.empty()
         : OptionalLong.of(keys.get() - count(database, "expires").orElse(0L));
   }
 
-  long lastingKeys() {
-    return listedDatabases().stream().mapToLong(number -> lastingKeys(number).orElse(0)).sum();
+  long persistentKeys() {
+    return listedDatabases().stream().mapToLong(number -> persistentKeys(number).orElse(0)).sum();
   }
 
   long keys() {
@@ -126,17 +128,17 @@ public record SourceState(Map<String, String> info, long connection) {
     return count.find() ? Optional.of(Long.valueOf(count.group(1))) : Optional.empty();
   }
 
-  private boolean is(String field, String value) {
+  private boolean fieldEquals(String field, String value) {
     return value.equals(info.get(field));
   }
 
-  private boolean agrees(SourceState other, String field) {
+  private boolean hasSameField(SourceState other, String field) {
     return Objects.equals(info.get(field), other.info.get(field));
   }
 
   /** Returns whether this server took over the replication history of the given master. */
   boolean wasPromotedFrom(SourceState master) {
     String history = master.info.get("master_replid");
-    return history != null && is("master_replid2", history);
+    return history != null && fieldEquals("master_replid2", history);
   }
 }

@@ -22,12 +22,13 @@ final class TargetChanges implements AutoCloseable {
    * The limit on connection attempts. Behind a proxy, it may take several before both connections
    * reach the same balancer.
    */
-  private static final int MAX_CONNECTS = 32;
+  private static final int MAX_CONNECT_ATTEMPTS = 32;
 
-  private static final Pattern UNREPORTED = Pattern.compile("swapdb");
+  private static final Pattern UNREPORTED_COMMANDS = Pattern.compile("swapdb");
 
-  private static final String STARTS = "flotilla_tracking_starts";
-  private static final String MISSED = "This cluster may have changed without an invalidation";
+  private static final String WATCH_STARTS_FIELD = "flotilla_tracking_starts";
+  private static final String MISSED_INVALIDATIONS =
+      "This cluster may have changed without an invalidation";
 
   private final CopyTarget target;
   private final RedisEndpoint server;
@@ -54,16 +55,16 @@ final class TargetChanges implements AutoCloseable {
   boolean subscribe(long maxBytes) {
     close();
     server.close(); // an interrupted attempt may have turned tracking on
-    String process = server.info().get("run_id");
+    String runId = server.info().get("run_id");
     connection = server.connections();
     evictedKeys = target.evictedKeys();
     counters = CommandCounters.of(server);
-    for (int attempt = 0; attempt < MAX_CONNECTS; attempt++) {
+    for (int attempt = 0; attempt < MAX_CONNECT_ATTEMPTS; attempt++) {
       RedisLink link = server.connect();
       try {
-        if (Objects.equals(process, RedisReplies.infoFields(link.ask("INFO")).get("run_id"))) {
+        if (Objects.equals(runId, RedisReplies.infoFields(link.tryCall("INFO")).get("run_id"))) {
           if (redirectTo(link)) {
-            watchStarts = target.isOurs() ? statistics().get(STARTS) : null;
+            watchStarts = target.isFlotilla() ? statistics().get(WATCH_STARTS_FIELD) : null;
             subscription = new ChangeSubscription(link, maxBytes, this::parse);
           }
           break;
@@ -78,21 +79,21 @@ final class TargetChanges implements AutoCloseable {
   }
 
   private boolean redirectTo(RedisLink link) {
-    return link.ask("CLIENT", "ID") instanceof Reply.Int id
-        && link.ask("SUBSCRIBE", "__redis__:invalidate") instanceof Reply.Array
-        && server.ask("CLIENT", "TRACKING", "ON", "REDIRECT", id.value(), "BCAST", "NOLOOP")
+    return link.tryCall("CLIENT", "ID") instanceof Reply.Int id
+        && link.tryCall("SUBSCRIBE", "__redis__:invalidate") instanceof Reply.Array
+        && server.tryCall("CLIENT", "TRACKING", "ON", "REDIRECT", id.value(), "BCAST", "NOLOOP")
             instanceof Reply.Status;
   }
 
   private void parse(List<? extends Reply> message, ChangeBatch batch) {
     if (message.getLast() instanceof Reply.Array names && !names.items().isEmpty()) {
       RedisReplies.strings(names).stream()
-          .filter(scope::hasName)
+          .filter(scope::includesName)
           .forEach(name -> batch.add(new DatabaseKey(0, name), false, false));
     } else if (watchStarts == null) {
       // An invalidation without keys means a flush. Flotilla also sends one when its watch merely
       // lags, so its statistics are used instead where available.
-      batch.loss = target.isOurs() ? MISSED : "The target was flushed";
+      batch.lossReason = target.isFlotilla() ? MISSED_INVALIDATIONS : "The target was flushed";
     }
   }
 
@@ -104,34 +105,35 @@ final class TargetChanges implements AutoCloseable {
    *     them
    */
   ChangeBatch take(boolean upToNow) throws InterruptedException {
-    ChangeSubscription open = subscription;
-    if (open == null) {
+    ChangeSubscription active = subscription;
+    if (active == null) {
       return new ChangeBatch(0);
     }
-    String loss = target.isOurs() ? missedInvalidations(upToNow) : unreportedChange();
+    String lossReason = target.isFlotilla() ? missedInvalidations(upToNow) : unreportedChange();
     // Prevents an idle timeout of the tracking connection, and detects whether it is broken.
-    server.ask("PING");
-    if (server.connections() != connection || !open.catchUp()) {
-      loss = "The connection to " + target.name() + " was lost";
+    server.tryCall("PING");
+    if (server.connections() != connection || !active.catchUp()) {
+      lossReason = "The connection to " + target.name() + " was lost";
     }
-    ChangeBatch batch = open.take();
-    batch.loss = loss == null ? batch.loss : loss;
-    if (batch.loss != null) {
+    ChangeBatch batch = active.take();
+    batch.lossReason = lossReason == null ? batch.lossReason : lossReason;
+    if (batch.lossReason != null) {
       close();
     }
     return batch;
   }
 
   private Map<String, String> statistics() {
-    return RedisReplies.infoFields(server.ask("INFO", "stats"));
+    return RedisReplies.infoFields(server.tryCall("INFO", "stats"));
   }
 
   private @Nullable String missedInvalidations(boolean upToNow) {
-    Map<String, String> now = statistics();
-    if (server.connections() != connection || !Objects.equals(watchStarts, now.get(STARTS))) {
-      return MISSED;
+    Map<String, String> stats = statistics();
+    if (server.connections() != connection
+        || !Objects.equals(watchStarts, stats.get(WATCH_STARTS_FIELD))) {
+      return MISSED_INVALIDATIONS;
     }
-    if (upToNow && "0".equals(now.get("flotilla_tracking_current"))) {
+    if (upToNow && "0".equals(stats.get("flotilla_tracking_current"))) {
       throw new OutageException(server + " is late with its invalidations", null);
     }
     return null;
@@ -144,7 +146,7 @@ final class TargetChanges implements AutoCloseable {
     CommandCounters before = counters;
     counters = CommandCounters.of(server);
     return counters
-        .ranSince(before, UNREPORTED)
+        .findCommandSince(before, UNREPORTED_COMMANDS)
         .map(command -> "The target has run " + command)
         .orElse(null);
   }

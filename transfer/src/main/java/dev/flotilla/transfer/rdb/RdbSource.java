@@ -37,28 +37,28 @@ public final class RdbSource implements KeySource {
   static final RdbLimits LIMITS =
       new RdbLimits(ValueLimits.MAX_BYTES, Runtime.getRuntime().maxMemory() / 3);
 
-  private static final int MAX_NAMED_MODULES = 100;
+  private static final int MAX_REPORTED_MODULES = 100;
 
   private final InputFile input;
-  private final boolean mayBePartial;
+  private final boolean allowPartial;
   private final LongSupplier clockMillis;
   private final CopyReport report;
   private final Set<String> modules = new HashSet<>();
   private @Nullable RdbFileReader file;
 
   /** The key whose value comes next in the file. */
-  private RdbFileReader.@Nullable Key unread;
+  private RdbFileReader.@Nullable Key pendingKey;
 
   /**
    * Creates a source.
    *
-   * @param mayBePartial whether to accept the base file of a multi-part AOF, which lacks the later
+   * @param allowPartial whether to accept the base file of a multi-part AOF, which lacks the later
    *     writes
    */
   public RdbSource(
-      InputFile input, boolean mayBePartial, LongSupplier clockMillis, CopyReport report) {
+      InputFile input, boolean allowPartial, LongSupplier clockMillis, CopyReport report) {
     this.input = input;
-    this.mayBePartial = mayBePartial;
+    this.allowPartial = allowPartial;
     this.clockMillis = clockMillis;
     this.report = report;
   }
@@ -100,12 +100,12 @@ public final class RdbSource implements KeySource {
 
   private @Nullable SourceItem next(RdbFileReader reader) {
     while (true) {
-      if (unread != null) {
+      if (pendingKey != null) {
         reader.value(_ -> {});
-        unread = null;
+        pendingKey = null;
       }
       RdbFileReader.Content content = reader.next();
-      if (!mayBePartial && reader.traits().contains(RdbFileReader.Trait.AOF_BASE)) {
+      if (!allowPartial && reader.traits().contains(RdbFileReader.Trait.AOF_BASE)) {
         throw TransferException.failed(
             "The file is the base of an append-only folder, so it lacks all later writes.",
             "Run BGSAVE, and import the file that it saves. --partial accepts the old state.");
@@ -120,7 +120,7 @@ public final class RdbSource implements KeySource {
         }
         case RdbFileReader.ModuleData(String type) -> reportModule(type);
         case RdbFileReader.Key key -> {
-          unread = key;
+          pendingKey = key;
           if (accepts(key)) {
             return new SourceKey(
                 RedisKeys.of((int) key.database(), key.name()),
@@ -146,9 +146,9 @@ public final class RdbSource implements KeySource {
           describe(key), "this cluster has the databases 0 to " + (CommandContext.DATABASES - 1));
       return false;
     }
-    int most = RedisKeys.MAX_KEY_BYTES - RedisKeys.prefix((int) key.database()).size();
-    if (key.name().size() > most) {
-      report.omit(describe(key), "its name has more than %,d bytes".formatted(most));
+    int maxNameBytes = RedisKeys.MAX_KEY_BYTES - RedisKeys.prefix((int) key.database()).size();
+    if (key.name().size() > maxNameBytes) {
+      report.omit(describe(key), "its name has more than %,d bytes".formatted(maxNameBytes));
       return false;
     }
     return true;
@@ -162,8 +162,8 @@ public final class RdbSource implements KeySource {
     } catch (RdbException e) {
       throw damaged(e);
     }
-    unread = null;
-    String problem = value.problem();
+    pendingKey = null;
+    String problem = value.rejectionReason();
     if (problem != null) {
       report.omit(describe(key), problem);
       throw new AbandonedValueException();
@@ -176,7 +176,7 @@ public final class RdbSource implements KeySource {
   }
 
   private void reportModule(String type) {
-    if (modules.size() < MAX_NAMED_MODULES && modules.add(type)) {
+    if (modules.size() < MAX_REPORTED_MODULES && modules.add(type)) {
       report.note(
           "warning: what the module of the type %s keeps beside keys, such as search indexes, is not imported"
               .formatted(type));
@@ -204,7 +204,7 @@ public final class RdbSource implements KeySource {
   }
 
   private DamagedInputException damaged(RdbException e) {
-    String key = unread == null ? "" : ", in the key " + describe(unread);
+    String key = pendingKey == null ? "" : ", in the key " + describe(pendingKey);
     return new DamagedInputException(
         "The RDB file cannot be imported: %s%s.".formatted(e.getMessage(), key),
         () -> "%,d keys were written. No checksum has confirmed them.".formatted(report.written()),

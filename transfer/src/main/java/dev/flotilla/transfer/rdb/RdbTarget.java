@@ -22,14 +22,14 @@ import java.io.UncheckedIOException;
  * it is large.
  */
 public final class RdbTarget implements KeyTarget {
-  private static final int MAX_NAMED_OTHERS = 1_000;
+  private static final int MAX_REPORTED_SKIPPED_KEYS = 1_000;
 
   private final RdbFileWriter file;
   private final ScratchFiles scratch;
   private final CopyReport report;
   private final RdbDialect dialect;
-  private long others;
-  private long hashesWithDeadlines;
+  private long skippedKeys;
+  private long hashesWithExpiringFields;
 
   public RdbTarget(PrintStream out, RdbDialect dialect, ScratchFiles scratch, CopyReport report) {
     this.file = new RdbFileWriter(new ExportOutput(out, report), dialect);
@@ -42,65 +42,65 @@ public final class RdbTarget implements KeyTarget {
   public void write(SourceKey key) {
     int database = RedisKeys.databaseOf(key.name());
     if (database < 0) {
-      leaveOut(key);
+      skipNonRedisKey(key);
       return;
     }
     try (RdbValueWriter value =
         new RdbValueWriter(
             key.type(), RdbSource.LIMITS, key.type() == KeyType.STRING ? null : scratch)) {
       CollectionHeader header = key.value().read(value::add);
-      String problem = value.problem();
+      String problem = value.rejectionReason();
       if (problem != null) {
-        report.omit(shown(key), problem);
+        report.omit(formatKey(key), problem);
         return;
       }
-      file.key(
+      file.writeKey(
           database,
           key.name().substring(RedisKeys.prefix(database).size()),
           key.expiresAtMillis(),
           value,
           header);
       report.countWritten();
-      hashesWithDeadlines += value.hasDeadlines() ? 1 : 0;
-      if (value.hasDisputedSize()) {
+      hashesWithExpiringFields += value.hasExpiringFields() ? 1 : 0;
+      if (value.hasAmbiguousBacklen()) {
         report.note(
             "warning: the stream %s has a value of exactly 16,378 or 2,097,146 bytes. Redis 7.0 loads the file, but Redis 8.8 and Valkey 9.1 cannot. For them, use export --redis."
-                .formatted(shown(key)));
+                .formatted(formatKey(key)));
       }
     } catch (UncheckedIOException e) {
       throw scratch.failure(key, e);
     }
   }
 
-  private void leaveOut(SourceKey key) {
+  private void skipNonRedisKey(SourceKey key) {
 
-    if (!RedisKeys.isInternal(key.name()) && ++others <= MAX_NAMED_OTHERS) {
-      report.note("left out: " + shown(key));
+    if (!RedisKeys.isInternal(key.name()) && ++skippedKeys <= MAX_REPORTED_SKIPPED_KEYS) {
+      report.note("left out: " + formatKey(key));
     }
   }
 
-  private static String shown(SourceKey key) {
+  private static String formatKey(SourceKey key) {
     return OneLine.ofBytes(key.name().toByteArray());
   }
 
   @Override
   public void writeLibrary(ByteString code) {
-    file.library(code);
+    file.writeLibrary(code);
     report.countLibrary();
   }
 
   @Override
   public void finish() {
     file.finish();
-    if (hashesWithDeadlines > 0 && dialect == RdbDialect.REDIS) {
+    if (hashesWithExpiringFields > 0 && dialect == RdbDialect.REDIS) {
       report.note(
           "note: %,d hashes have fields that expire, so the file needs Redis 7.4 or later. For Valkey 9, use --format valkey."
-              .formatted(hashesWithDeadlines));
+              .formatted(hashesWithExpiringFields));
     }
-    if (others > 0) {
+    if (skippedKeys > 0) {
       report.note(
           "warning: %,d keys are left out, because they are not below redis/0/ to redis/15/. Export them as JSON lines."
-              .formatted(others));
+              .formatted(skippedKeys));
     }
   }
 }

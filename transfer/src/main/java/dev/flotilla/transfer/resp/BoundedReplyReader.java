@@ -15,10 +15,10 @@ import java.util.List;
  * server sends.
  */
 final class BoundedReplyReader {
-  static final Reply NO_ROOM = Reply.error("ERR the reply is too large");
+  static final Reply REPLY_TOO_LARGE = Reply.error("ERR the reply is too large");
 
-  private static final long PIPELINE_BYTES = 16 << 20;
-  private static final int ITEM_BYTES = 64;
+  private static final long MAX_PIPELINE_BYTES = 16 << 20;
+  private static final int ITEM_OVERHEAD_BYTES = 64;
   private static final int BUFFER_BYTES = 64 << 10;
   private static final int MAX_DEPTH = 8;
 
@@ -28,7 +28,7 @@ final class BoundedReplyReader {
   private final byte[] line = new byte[BUFFER_BYTES];
   private int next;
   private int end;
-  private long room;
+  private long remainingBytes;
 
   /**
    * Creates a reader.
@@ -41,27 +41,27 @@ final class BoundedReplyReader {
     this.maxStringBytes = maxStringBytes;
   }
 
-  void resetRoom() {
-    room = PIPELINE_BYTES;
+  void resetBudget() {
+    remainingBytes = MAX_PIPELINE_BYTES;
   }
 
   /**
    * Returns the next reply. A reply that exceeds the remaining budget is skipped, and replaced by
-   * {@link #NO_ROOM}.
+   * {@link #REPLY_TOO_LARGE}.
    */
   Reply next() throws IOException {
-    long before = room;
+    long before = remainingBytes;
     Reply reply = read(0);
-    if (room >= 0) {
+    if (remainingBytes >= 0) {
       return reply;
     }
-    room = before;
-    return NO_ROOM;
+    remainingBytes = before;
+    return REPLY_TOO_LARGE;
   }
 
   private Reply read(int depth) throws IOException {
     if (depth > MAX_DEPTH) {
-      throw notRedis();
+      throw protocolError();
     }
     return switch (nextByte()) {
       case '+' -> new Reply.Status(ByteString.copyFrom(line, 0, readLine()));
@@ -69,7 +69,7 @@ final class BoundedReplyReader {
       case ':' -> Reply.integer(number());
       case '$' -> string(number());
       case '*' -> array(number(), depth);
-      default -> throw notRedis();
+      default -> throw protocolError();
     };
   }
 
@@ -78,8 +78,8 @@ final class BoundedReplyReader {
       return Reply.NULL;
     }
     int wanted = (int) Math.min(length, maxStringBytes + 1L);
-    room -= wanted;
-    byte[] kept = new byte[room < 0 ? 0 : wanted];
+    remainingBytes -= wanted;
+    byte[] kept = new byte[remainingBytes < 0 ? 0 : wanted];
     for (long done = 0; done < length + 2; ) {
       fill();
       int step = (int) Math.min(length + 2 - done, end - next);
@@ -95,9 +95,9 @@ final class BoundedReplyReader {
   private Reply array(long length, int depth) throws IOException {
     List<Reply> items = new ArrayList<>();
     for (long i = 0; i < length; i++) {
-      room -= ITEM_BYTES;
+      remainingBytes -= ITEM_OVERHEAD_BYTES;
       Reply item = read(depth + 1);
-      if (room >= 0) {
+      if (remainingBytes >= 0) {
         items.add(item);
       }
     }
@@ -108,21 +108,21 @@ final class BoundedReplyReader {
     try {
       return Long.parseLong(new String(line, 0, readLine(), StandardCharsets.ISO_8859_1));
     } catch (NumberFormatException e) {
-      throw notRedis();
+      throw protocolError();
     }
   }
 
   /** Reads into {@link #line}, and returns the length. */
   private int readLine() throws IOException {
     int length = 0;
-    for (byte one = nextByte(); one != '\r'; one = nextByte()) {
+    for (byte current = nextByte(); current != '\r'; current = nextByte()) {
       if (length == line.length) {
-        throw notRedis();
+        throw protocolError();
       }
-      line[length++] = one;
+      line[length++] = current;
     }
     if (nextByte() != '\n') {
-      throw notRedis();
+      throw protocolError();
     }
     return length;
   }
@@ -142,7 +142,7 @@ final class BoundedReplyReader {
     }
   }
 
-  private static IOException notRedis() {
+  private static IOException protocolError() {
     return new IOException("the answer is not in Redis's protocol");
   }
 }

@@ -19,12 +19,12 @@ import java.util.function.LongSupplier;
  * entries.
  */
 final class ConsumerGroupReader {
-  private static final int PAGE = 1_000;
+  private static final int PAGE_SIZE = 1_000;
 
   private final RedisLink link;
   private final ByteString key;
   private final LongSupplier clockMillis;
-  private final Consumer<Reply> refusals;
+  private final Consumer<Reply> errorHandler;
 
   /**
    * Creates a reader.
@@ -32,16 +32,16 @@ final class ConsumerGroupReader {
    * @param clockMillis the clock used to convert idle times to delivery times
    */
   ConsumerGroupReader(
-      RedisLink link, ByteString key, LongSupplier clockMillis, Consumer<Reply> refusals) {
+      RedisLink link, ByteString key, LongSupplier clockMillis, Consumer<Reply> errorHandler) {
     this.link = link;
     this.key = key;
     this.clockMillis = clockMillis;
-    this.refusals = refusals;
+    this.errorHandler = errorHandler;
   }
 
   void read(long entriesAdded, Consumer<Element> elements) {
-    for (Reply described : list("XINFO", "GROUPS", key)) {
-      Map<String, Reply> fields = RedisReplies.fields(described);
+    for (Reply groupInfo : list("XINFO", "GROUPS", key)) {
+      Map<String, Reply> fields = RedisReplies.fields(groupInfo);
       ByteString group = bytes(fields.getOrDefault("name", Reply.NULL));
       // Redis 8.8 caps entries-read at entries-added, so a higher value could not be copied.
       long read =
@@ -75,7 +75,7 @@ final class ConsumerGroupReader {
 
   private void readPending(ByteString group, Consumer<Element> elements) {
     for (String from = "-"; from != null; ) {
-      List<? extends Reply> entries = list("XPENDING", key, group, from, "+", PAGE);
+      List<? extends Reply> entries = list("XPENDING", key, group, from, "+", PAGE_SIZE);
       long now = clockMillis.getAsLong();
       TreeStream.Id id = TreeStream.Id.MIN;
       for (Reply entry : entries) {
@@ -88,18 +88,18 @@ final class ConsumerGroupReader {
             new Element.Pending(
                 group, id, owner, idle < 0 ? 0 : now - idle, integer(item(entry, 3))));
       }
-      from = entries.size() < PAGE ? null : ElementPage.after(id);
+      from = entries.size() < PAGE_SIZE ? null : ElementPage.after(id);
     }
   }
 
-  private List<? extends Reply> list(Object... words) {
-    Reply reply = link.ask(words);
+  private List<? extends Reply> list(Object... arguments) {
+    Reply reply = link.tryCall(arguments);
     if (!(reply instanceof Reply.Failure)) {
       return RedisReplies.items(reply);
     }
     // A group that is destroyed while it is read counts as empty, until that change is copied.
     if (!text(reply).startsWith("NOGROUP")) {
-      refusals.accept(reply);
+      errorHandler.accept(reply);
     }
     return List.of();
   }

@@ -39,7 +39,7 @@ public final class DeltaSync {
   private final KeyType type;
   private final RedisLink target;
   private final RespWriter writer;
-  private final ElementHashes wanted = new ElementHashes(MAX_ELEMENTS);
+  private final ElementHashes sourceHashes = new ElementHashes(MAX_ELEMENTS);
   private final List<Element> surplus = new ArrayList<>();
   private long surplusBytes;
 
@@ -83,29 +83,29 @@ public final class DeltaSync {
     if (skipsOldEntries) {
       start = ElementPage.after(copy.stream().header().lastId());
     }
-    ElementHashes present = new ElementHashes(MAX_ELEMENTS);
-    read(copy, element -> present.add(hash(element)));
-    if (!present.seal()) {
+    ElementHashes targetHashes = new ElementHashes(MAX_ELEMENTS);
+    read(copy, element -> targetHashes.add(hash(element)));
+    if (!targetHashes.seal()) {
       return Result.FAILED;
     }
     boolean hasSameMetadata = original.matchesMetadata(copy);
-    writeMissing(present, hasSameMetadata, copy);
-    if (!wanted.seal() || hasFailed()) {
+    writeMissing(targetHashes, hasSameMetadata, copy);
+    if (!sourceHashes.seal() || hasFailed()) {
       return Result.FAILED;
     }
-    return hasSameMetadata && wanted.hasSameHashes(present)
+    return hasSameMetadata && sourceHashes.hasSameHashes(targetHashes)
         ? Result.WAS_EQUAL
         : removeSurplusAndVerify();
   }
 
-  private void writeMissing(ElementHashes present, boolean hasSameMetadata, RespKey copy) {
+  private void writeMissing(ElementHashes targetHashes, boolean hasSameMetadata, RespKey copy) {
     writer.copyExpiry(original, copy);
     TreeStream.Id oldest = copy.stream().firstId();
     Consumer<Element> write =
         element -> {
           long hash = hash(element);
-          wanted.add(hash);
-          if (present.indexOf(hash) < 0) {
+          sourceHashes.add(hash);
+          if (targetHashes.indexOf(hash) < 0) {
             writer.add(name, type, element);
             needsTrimmedEntry |=
                 element instanceof Element.Pending pending
@@ -129,14 +129,14 @@ public final class DeltaSync {
   }
 
   private Result removeSurplusAndVerify() {
-    BitSet found = new BitSet();
+    BitSet matched = new BitSet();
     RespKey copy = openCopy();
     read(
         copy,
         element -> {
-          int index = wanted.indexOf(hash(element));
+          int index = sourceHashes.indexOf(hash(element));
           if (index >= 0) {
-            found.set(index);
+            matched.set(index);
           } else if (surplusBytes <= MAX_SURPLUS_BYTES) {
             surplus.add(element);
             surplusBytes += element.bytes() + ELEMENT_OVERHEAD_BYTES;
@@ -159,7 +159,7 @@ public final class DeltaSync {
       return Result.FAILED;
     }
     return !leavesEntries
-            && found.cardinality() == wanted.size()
+            && matched.cardinality() == sourceHashes.size()
             && original.matchesMetadata(surplus.isEmpty() ? copy : openCopy())
         ? Result.UPDATED
         : Result.DIFFERS;
@@ -169,7 +169,7 @@ public final class DeltaSync {
     return needsTrimmedEntry
         || original.type() == null
         || !writer.failures().isEmpty()
-        || !writer.withoutGroups().isEmpty();
+        || !writer.streamsWithRejectedGroups().isEmpty();
   }
 
   private RespKey openCopy() {

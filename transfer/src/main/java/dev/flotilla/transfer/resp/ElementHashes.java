@@ -66,9 +66,9 @@ final class ElementHashes {
         : string;
   }
 
-  private static void put(HashStream64 hash, ByteString... words) {
-    for (ByteString word : words) {
-      hash.putByteArray(word.toByteArray());
+  private static void put(HashStream64 hash, ByteString... strings) {
+    for (ByteString string : strings) {
+      hash.putByteArray(string.toByteArray());
     }
   }
 

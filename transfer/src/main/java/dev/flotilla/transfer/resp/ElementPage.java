@@ -48,20 +48,20 @@ record ElementPage(List<Element> elements, @Nullable String next) {
           new ElementPage(
               reply instanceof Reply.Null ? List.of() : List.of(new Element.Value(bytes(reply))),
               null);
-      case LIST -> indexed(values(reply), from, count);
-      case ZSET -> indexed(pairs(reply, ElementPage::scored), from, count);
-      case SET -> scanned(values(item(reply, 1)), reply);
-      case HASH -> scanned(pairs(item(reply, 1), Element.Field::new), reply);
+      case LIST -> fromRange(values(reply), from, count);
+      case ZSET -> fromRange(pairs(reply, ElementPage::scored), from, count);
+      case SET -> fromScan(values(item(reply, 1)), reply);
+      case HASH -> fromScan(pairs(item(reply, 1), Element.Field::new), reply);
       case STREAM -> entries(reply, count);
     };
   }
 
-  private static ElementPage indexed(List<Element> elements, String from, int count) {
+  private static ElementPage fromRange(List<Element> elements, String from, int count) {
     return new ElementPage(
         elements, elements.size() < count ? null : Long.toString(Long.parseLong(from) + count));
   }
 
-  private static ElementPage scanned(List<Element> elements, Reply reply) {
+  private static ElementPage fromScan(List<Element> elements, Reply reply) {
     String cursor = bytes(item(reply, 0)).toStringUtf8();
     return new ElementPage(elements, cursor.equals(START) ? null : cursor);
   }
@@ -71,10 +71,10 @@ record ElementPage(List<Element> elements, @Nullable String next) {
   }
 
   private static <T> List<T> pairs(Reply reply, BiFunction<ByteString, ByteString, T> pair) {
-    List<ByteString> words = strings(reply);
+    List<ByteString> items = strings(reply);
     List<T> pairs = new ArrayList<>();
-    for (int i = 0; i + 1 < words.size(); i += 2) {
-      pairs.add(pair.apply(words.get(i), words.get(i + 1)));
+    for (int i = 0; i + 1 < items.size(); i += 2) {
+      pairs.add(pair.apply(items.get(i), items.get(i + 1)));
     }
     return pairs;
   }

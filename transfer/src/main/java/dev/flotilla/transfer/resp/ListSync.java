@@ -34,7 +34,7 @@ public final class ListSync {
   private final ByteString name;
   private final RedisLink target;
   private final RespWriter writer;
-  private final ElementHashes wanted = new ElementHashes(DeltaSync.MAX_ELEMENTS / 2);
+  private final ElementHashes sourceHashes = new ElementHashes(DeltaSync.MAX_ELEMENTS / 2);
 
   /** The source's elements before the shared run, which must be pushed in reverse. */
   private final List<Element> head = new ArrayList<>();
@@ -42,26 +42,27 @@ public final class ListSync {
   private long headBytes;
   private int nextSearch = MATCH_ELEMENTS;
   private Stage stage = Stage.HEAD;
-  private long[] present;
+  private long[] targetHashes;
   private int sharedFrom;
   private int sharedTo;
 
   /**
    * Creates a sync for one list.
    *
-   * @param known the {@link #hashes} of the target's current elements, or empty if they are unknown
+   * @param cachedHashes the {@link #hashes} of the target's current elements, or empty if they are
+   *     unknown
    */
-  public ListSync(RespKey original, long[] known, RedisLink target, RespWriter writer) {
+  public ListSync(RespKey original, long[] cachedHashes, RedisLink target, RespWriter writer) {
     this.original = original;
     this.name = original.name();
-    this.present = known;
+    this.targetHashes = cachedHashes;
     this.target = target;
     this.writer = writer;
   }
 
   /** Returns the hashes of the copy's elements after a run that has left both sides equal. */
   public long[] hashes() {
-    return present;
+    return targetHashes;
   }
 
   public Result run() {
@@ -71,8 +72,8 @@ public final class ListSync {
         || Math.max(length, original.size()) > DeltaSync.MAX_ELEMENTS / 2) {
       return Result.FAILED;
     }
-    if (present.length != length) {
-      present = read(copy, 0, (int) length);
+    if (targetHashes.length != length) {
+      targetHashes = read(copy, 0, (int) length);
     }
     writer.copyExpiry(original, copy);
     writer.flush();
@@ -86,25 +87,26 @@ public final class ListSync {
       replaceHead();
     }
     writer.flush();
-    present = wanted.toArray();
+    targetHashes = sourceHashes.toArray();
     if (stage != Stage.TAIL
-        || present.length == 0
+        || targetHashes.length == 0
         || original.type() == null
         || !writer.failures().isEmpty()) {
       return Result.FAILED;
     }
-    if (!hasWantedEnds(original.reopenAt(target))) {
+    if (!verifyEnds(original.reopenAt(target))) {
       return Result.DIFFERS;
     }
-    return sharedTo - sharedFrom == length && present.length == length
+    return sharedTo - sharedFrom == length && targetHashes.length == length
         ? Result.WAS_EQUAL
         : Result.UPDATED;
   }
 
   private void accept(Element element) {
     long hash = hash(element);
-    wanted.add(hash);
-    if (stage == Stage.SHARED && (sharedTo == present.length || present[sharedTo] != hash)) {
+    sourceHashes.add(hash);
+    if (stage == Stage.SHARED
+        && (sharedTo == targetHashes.length || targetHashes[sharedTo] != hash)) {
       replaceHead();
     }
     switch (stage) {
@@ -132,15 +134,15 @@ public final class ListSync {
    * head.
    */
   private void findSharedRun() {
-    long[] read = wanted.toArray();
+    long[] read = sourceHashes.toArray();
     int count = Math.min(MATCH_ELEMENTS, read.length);
-    for (int end = count; count > 0 && end <= present.length; end++) {
-      if (Arrays.equals(present, end - count, end, read, read.length - count, read.length)) {
+    for (int end = count; count > 0 && end <= targetHashes.length; end++) {
+      if (Arrays.equals(targetHashes, end - count, end, read, read.length - count, read.length)) {
         sharedTo = end;
         sharedFrom = end;
         while (sharedFrom > 0
             && !head.isEmpty()
-            && present[sharedFrom - 1] == read[head.size() - 1]) {
+            && targetHashes[sharedFrom - 1] == read[head.size() - 1]) {
           sharedFrom--;
           head.removeLast();
         }
@@ -151,7 +153,7 @@ public final class ListSync {
   }
 
   private void replaceHead() {
-    if (sharedTo - sharedFrom < present.length) {
+    if (sharedTo - sharedFrom < targetHashes.length) {
       writer.send(name, "LTRIM", name, sharedFrom, sharedTo - 1);
     }
     head.reversed().forEach(element -> writer.prepend(name, element));
@@ -159,16 +161,16 @@ public final class ListSync {
   }
 
   /** Reads back what was written, and the first and the last element that were kept. */
-  private boolean hasWantedEnds(RespKey copy) {
+  private boolean verifyEnds(RespKey copy) {
     return original.matchesMetadata(copy)
-        && copy.size() == present.length
+        && copy.size() == targetHashes.length
         && matches(copy, 0, head.size() + 1)
-        && matches(copy, head.size() + sharedTo - sharedFrom - 1, present.length);
+        && matches(copy, head.size() + sharedTo - sharedFrom - 1, targetHashes.length);
   }
 
   private boolean matches(RespKey copy, int from, int to) {
     long[] found = read(copy, from, to);
-    return Arrays.equals(found, 0, found.length, present, from, to);
+    return Arrays.equals(found, 0, found.length, targetHashes, from, to);
   }
 
   private static long[] read(RespKey list, int from, int to) {

@@ -43,20 +43,20 @@ public record RedisAddress(
     if (port < 1 || port > 65_535) {
       throw malformed(option);
     }
-    String password = decoded(option, parts.group(3));
+    String password = decode(option, parts.group(3));
     return new RedisAddress(
         parts.group(1) != null,
         parts.group(4),
         port,
-        decoded(option, parts.group(2)),
+        decode(option, parts.group(2)),
         password.isEmpty() ? null : password,
         parts.group(6) == null ? null : Integer.valueOf(parts.group(6)));
   }
 
-  private static String decoded(String option, @Nullable String part) {
+  private static String decode(String option, @Nullable String part) {
     try {
       return part == null ? "" : URLDecoder.decode(part.replace("+", "%2B"), UTF_8);
-    } catch (IllegalArgumentException quotesThePassword) {
+    } catch (IllegalArgumentException mayContainPassword) {
       throw malformed(option);
     }
   }
@@ -68,7 +68,7 @@ public record RedisAddress(
   }
 
   /** Returns another server's address, with the same credentials and database. */
-  public RedisAddress at(String otherHost, int otherPort) {
+  public RedisAddress withHost(String otherHost, int otherPort) {
     return new RedisAddress(tls, otherHost, otherPort, user, password, database);
   }
 

@@ -36,12 +36,12 @@ public final class RedisEndpoint implements AutoCloseable {
   }
 
   /** Returns an endpoint for another server, with the same credentials. */
-  public RedisEndpoint at(String host, int port) {
-    return new RedisEndpoint(address.at(host, port), tls);
+  public RedisEndpoint withHost(String host, int port) {
+    return new RedisEndpoint(address.withHost(host, port), tls);
   }
 
   /** Makes {@link #relocate} follow the master that the locator reports. */
-  public RedisEndpoint following(MasterLocator masters) {
+  public RedisEndpoint followMaster(MasterLocator masters) {
     locator = masters;
     return this;
   }
@@ -61,7 +61,7 @@ public final class RedisEndpoint implements AutoCloseable {
     return failovers;
   }
 
-  public void expectStringsOf(int bytes) {
+  public void raiseStringLimit(int bytes) {
     if (bytes > maxStringBytes) {
       maxStringBytes = bytes;
       close();
@@ -85,7 +85,7 @@ public final class RedisEndpoint implements AutoCloseable {
   }
 
   /** Returns the main connection, with the given database selected. */
-  public RedisLink in(int database) {
+  public RedisLink inDatabase(int database) {
     Optional<String> refusal = select(database);
     if (refusal.isPresent()) {
       throw new RefusalException("%s refused SELECT: %s".formatted(address, refusal.get()));
@@ -95,8 +95,9 @@ public final class RedisEndpoint implements AutoCloseable {
 
   /** Selects a database, and returns the server's error if that fails. */
   public Optional<String> select(int database) {
-    RedisLink open = link();
-    if (selected != database && open.ask("SELECT", database) instanceof Reply.Failure refusal) {
+    RedisLink active = link();
+    if (selected != database
+        && active.tryCall("SELECT", database) instanceof Reply.Failure refusal) {
       return Optional.of(RedisReplies.text(refusal));
     }
     selected = database;
@@ -107,14 +108,14 @@ public final class RedisEndpoint implements AutoCloseable {
     if (link != null && link.isBroken()) {
       close();
     }
-    RedisLink open = link;
-    if (open == null) {
-      open = connect();
-      link = open;
+    RedisLink active = link;
+    if (active == null) {
+      active = connect();
+      link = active;
       selected = 0;
       connections++;
     }
-    return open;
+    return active;
   }
 
   /** Returns how many times the main connection has been opened. */
@@ -135,13 +136,14 @@ public final class RedisEndpoint implements AutoCloseable {
   }
 
   /** Sends a database-independent command, and returns its reply, which may be an error. */
-  public Reply ask(Object... words) {
-    return link().ask(words);
+  public Reply tryCall(Object... arguments) {
+    return link().tryCall(arguments);
   }
 
   /** Returns a configuration value, or null if the server hides it, as many hosted services do. */
   public @Nullable String setting(String name) {
-    return link().ask("CONFIG", "GET", name) instanceof Reply.Array pair && pair.items().size() == 2
+    return link().tryCall("CONFIG", "GET", name) instanceof Reply.Array pair
+            && pair.items().size() == 2
         ? RedisReplies.text(pair.items().getLast())
         : null;
   }

@@ -27,13 +27,13 @@ public final class RedisLink implements AutoCloseable {
    * The placeholder for a reply that exceeded the memory limit. A request for fewer elements may
    * succeed.
    */
-  public static final Reply NO_ROOM = BoundedReplyReader.NO_ROOM;
+  public static final Reply REPLY_TOO_LARGE = BoundedReplyReader.REPLY_TOO_LARGE;
 
   private static final int BUFFER_BYTES = 64 << 10;
   private static final int MAX_HEADER_BYTES = 16;
-  private static final Set<String> TEMPORARY =
+  private static final Set<String> TRANSIENT_ERRORS =
       Set.of("TRYAGAIN", "TIMEOUT", "LOADING", "BUSY", "MASTERDOWN", "CLUSTERDOWN");
-  private static final Set<String> FATAL = Set.of("NOAUTH", "OOM", "MOVED", "ASK", "DENIED");
+  private static final Set<String> FATAL_ERRORS = Set.of("NOAUTH", "OOM", "MOVED", "ASK", "DENIED");
 
   private final RedisAddress address;
   private final Socket socket;
@@ -61,20 +61,21 @@ public final class RedisLink implements AutoCloseable {
       plain.connect(new InetSocketAddress(address.host(), address.port()), millis);
       plain.setSoTimeout(millis);
       plain.setTcpNoDelay(true);
-      socket = address.tls() ? tls.secure(plain, address) : plain;
+      socket = address.tls() ? tls.handshake(plain, address) : plain;
       in = new BoundedReplyReader(socket.getInputStream(), maxStringBytes);
       out = socket.getOutputStream();
     } catch (IOException e) {
       closeQuietly(plain);
-      throw broken(e);
+      throw markBroken(e);
     }
   }
 
   /** Builds a command. Arguments other than byte strings are converted with {@code toString}. */
-  public static List<ByteString> command(Object... words) {
-    List<ByteString> command = new ArrayList<>(words.length);
-    for (Object word : words) {
-      command.add(word instanceof ByteString raw ? raw : ByteString.copyFromUtf8(word.toString()));
+  public static List<ByteString> command(Object... arguments) {
+    List<ByteString> command = new ArrayList<>(arguments.length);
+    for (Object argument : arguments) {
+      command.add(
+          argument instanceof ByteString raw ? raw : ByteString.copyFromUtf8(argument.toString()));
     }
     return command;
   }
@@ -93,7 +94,7 @@ public final class RedisLink implements AutoCloseable {
     // password.
     if (receive() instanceof Reply.Failure failure) {
       String refusal = "%s refused the login (%s)".formatted(address, code(failure));
-      if (TEMPORARY.contains(code(failure))) {
+      if (TRANSIENT_ERRORS.contains(code(failure))) {
         throw new OutageException(refusal, null);
       }
       throw new RefusalException(refusal);
@@ -106,16 +107,16 @@ public final class RedisLink implements AutoCloseable {
    */
   public List<Reply> pipeline(List<List<ByteString>> commands) {
     send(commands);
-    in.resetRoom();
+    in.resetBudget();
     List<Reply> replies = new ArrayList<>(commands.size());
     while (replies.size() < commands.size()) {
       replies.add(next());
     }
     for (Reply reply : replies) {
-      if (reply instanceof Reply.Failure failure && TEMPORARY.contains(code(failure))) {
+      if (reply instanceof Reply.Failure failure && TRANSIENT_ERRORS.contains(code(failure))) {
         throw new OutageException(address + " answered " + RedisReplies.text(failure), null);
       }
-      if (reply instanceof Reply.Failure failure && FATAL.contains(code(failure))) {
+      if (reply instanceof Reply.Failure failure && FATAL_ERRORS.contains(code(failure))) {
         throw new RefusalException(address + " answered " + RedisReplies.text(failure));
       }
     }
@@ -123,21 +124,21 @@ public final class RedisLink implements AutoCloseable {
   }
 
   /** Sends the named command once per key, in one pipeline, and returns the replies. */
-  public List<Reply> each(String name, List<ByteString> keys) {
+  public List<Reply> callForEachKey(String name, List<ByteString> keys) {
     return pipeline(keys.stream().map(key -> command(name, key)).toList());
   }
 
   /** Sends a command and returns its reply, which may be an error. */
-  public Reply ask(Object... words) {
-    return pipeline(List.of(command(words))).getFirst();
+  public Reply tryCall(Object... arguments) {
+    return pipeline(List.of(command(arguments))).getFirst();
   }
 
   /** Sends a command and returns its reply, or throws if the reply is an error. */
-  public Reply call(Object... words) {
-    Reply reply = ask(words);
+  public Reply call(Object... arguments) {
+    Reply reply = tryCall(arguments);
     if (reply instanceof Reply.Failure) {
       throw new RefusalException(
-          "%s refused %s: %s".formatted(address, words[0], RedisReplies.text(reply)));
+          "%s refused %s: %s".formatted(address, arguments[0], RedisReplies.text(reply)));
     }
     return reply;
   }
@@ -146,20 +147,20 @@ public final class RedisLink implements AutoCloseable {
     try {
       for (List<ByteString> command : commands) {
         writeHeader('*', command.size());
-        for (ByteString word : command) {
-          writeHeader('$', word.size());
-          if (word.size() + 2 > unsent.remaining()) {
+        for (ByteString argument : command) {
+          writeHeader('$', argument.size());
+          if (argument.size() + 2 > unsent.remaining()) {
             drain();
-            word.writeTo(out);
+            argument.writeTo(out);
           } else {
-            word.copyTo(unsent);
+            argument.copyTo(unsent);
           }
           unsent.put((byte) '\r').put((byte) '\n');
         }
       }
       drain();
     } catch (IOException e) {
-      throw broken(e);
+      throw markBroken(e);
     }
   }
 
@@ -189,16 +190,16 @@ public final class RedisLink implements AutoCloseable {
   }
 
   /** Disables the read timeout, because a subscriber may receive nothing for arbitrarily long. */
-  public void waitWithoutTimeout() {
+  public void disableReadTimeout() {
     try {
       socket.setSoTimeout(0);
     } catch (IOException e) {
-      throw broken(e);
+      throw markBroken(e);
     }
   }
 
   public Reply receive() {
-    in.resetRoom();
+    in.resetBudget();
     return next();
   }
 
@@ -206,18 +207,19 @@ public final class RedisLink implements AutoCloseable {
     try {
       return in.next();
     } catch (IOException e) {
-      throw broken(e);
+      throw markBroken(e);
     }
   }
 
   private static String code(Reply.Failure failure) {
-    return OneLine.shortened(RedisReplies.text(failure).split(" ", 2)[0]);
+    return OneLine.abbreviate(RedisReplies.text(failure).split(" ", 2)[0]);
   }
 
-  private OutageException broken(IOException cause) {
+  private OutageException markBroken(IOException cause) {
     isBroken = true;
-    String why = cause instanceof EOFException ? "the connection was closed" : cause.getMessage();
-    return new OutageException(address + ": " + why, cause);
+    String detail =
+        cause instanceof EOFException ? "the connection was closed" : cause.getMessage();
+    return new OutageException(address + ": " + detail, cause);
   }
 
   @Override

@@ -14,13 +14,13 @@ import org.jspecify.annotations.Nullable;
  * @param context the TLS context, or null to trust the system's certificate authorities
  * @param serverName the name sent with SNI and expected in the certificate, or null for the URL's
  *     host
- * @param checksName whether to verify the host name in the certificate
+ * @param verifiesHostname whether to verify the host name in the certificate
  */
 public record RedisTls(
-    @Nullable SSLContext context, @Nullable String serverName, boolean checksName) {
+    @Nullable SSLContext context, @Nullable String serverName, boolean verifiesHostname) {
   public static final RedisTls DEFAULT = new RedisTls(null, null, true);
 
-  Socket secure(Socket plain, RedisAddress address) throws IOException {
+  Socket handshake(Socket plain, RedisAddress address) throws IOException {
     SSLSocketFactory factory =
         context == null
             ? (SSLSocketFactory) SSLSocketFactory.getDefault()
@@ -30,7 +30,7 @@ public record RedisTls(
             factory.createSocket(
                 plain, serverName == null ? address.host() : serverName, address.port(), true);
     SSLParameters parameters = secure.getSSLParameters();
-    parameters.setEndpointIdentificationAlgorithm(checksName ? "HTTPS" : null);
+    parameters.setEndpointIdentificationAlgorithm(verifiesHostname ? "HTTPS" : null);
     secure.setSSLParameters(parameters);
     secure.startHandshake();
     return secure;

@@ -33,14 +33,14 @@ public final class RespKey {
    */
   static final long EXPIRY_TOLERANCE_MILLIS = 5_000;
 
-  private static final int FIRST_PAGE = 100;
-  private static final int MAX_PAGE = 1_000;
+  private static final int FIRST_PAGE_SIZE = 100;
+  private static final int MAX_PAGE_SIZE = 1_000;
 
   /**
    * The limit on the arguments in a pipeline, which is sent in full before its replies are read.
    * Querying field expiry takes one argument per hash field.
    */
-  private static final int MAX_PIPELINE_WORDS = 16_000;
+  private static final int MAX_PIPELINE_ARGUMENTS = 16_000;
 
   private static final Map<ByteString, KeyType> TYPES =
       Stream.concat(Stream.of(KeyType.STRING), KeyType.collections().stream())
@@ -51,7 +51,7 @@ public final class RespKey {
   private final RedisLink link;
   private final ByteString name;
   private final LongSupplier clockMillis;
-  private final FieldDeadlines deadlines;
+  private final FieldExpiryReader fieldExpiry;
   private @Nullable KeyType type;
   private boolean isTypeAssumed;
   private @Nullable String problem;
@@ -62,27 +62,30 @@ public final class RespKey {
    * The expiry time computed by adding the TTL to {@link #clockMillis}, or 0 if the key does not
    * expire.
    */
-  private long deadlineMillis;
+  private long expiryFromTtlMillis;
 
   /**
    * The absolute expiry time on the server's clock, which Redis reports from 7.0 on, or 0 if it is
    * unavailable.
    */
-  private long instantMillis;
+  private long serverExpiryMillis;
 
   private RespKey(
-      RedisLink link, ByteString name, LongSupplier clockMillis, FieldDeadlines deadlines) {
+      RedisLink link, ByteString name, LongSupplier clockMillis, FieldExpiryReader fieldExpiry) {
     this.link = link;
     this.name = name;
     this.clockMillis = clockMillis;
-    this.deadlines = deadlines;
+    this.fieldExpiry = fieldExpiry;
   }
 
   /** Opens keys in two round trips, plus one if there are streams and one if there are hashes. */
   public static List<RespKey> open(
-      RedisLink link, List<ByteString> names, LongSupplier clockMillis, FieldDeadlines deadlines) {
+      RedisLink link,
+      List<ByteString> names,
+      LongSupplier clockMillis,
+      FieldExpiryReader fieldExpiry) {
     List<RespKey> keys =
-        names.stream().map(name -> new RespKey(link, name, clockMillis, deadlines)).toList();
+        names.stream().map(name -> new RespKey(link, name, clockMillis, fieldExpiry)).toList();
     Pipeline pipeline = new Pipeline(link);
     for (RespKey key : keys) {
       pipeline.add(command("TYPE", key.name), key::setType);
@@ -93,10 +96,10 @@ public final class RespKey {
     pipeline.run();
     for (RespKey key : keys) {
       key.requestFirstPage(pipeline);
-      key.requestInstant(pipeline);
+      key.requestExpiryTime(pipeline);
     }
     pipeline.run();
-    keys.forEach(key -> key.requestDeadlines(pipeline));
+    keys.forEach(key -> key.requestFieldExpiry(pipeline));
     pipeline.run();
     return keys;
   }
@@ -110,7 +113,7 @@ public final class RespKey {
     Pipeline pipeline = new Pipeline(link);
     for (RespKey original : originals) {
       RespKey copy =
-          new RespKey(link, original.name, original.clockMillis, original.deadlines.ofTarget());
+          new RespKey(link, original.name, original.clockMillis, original.fieldExpiry.forTarget());
       copy.type = original.type == null ? KeyType.UNKNOWN : original.type;
       copy.isTypeAssumed = true;
       copy.stream = original.stream;
@@ -120,18 +123,18 @@ public final class RespKey {
       copies.add(copy);
     }
     pipeline.run();
-    copies.forEach(key -> key.requestDeadlines(pipeline));
+    copies.forEach(key -> key.requestFieldExpiry(pipeline));
     pipeline.run();
     // The copy of an absent key may be a hash that is about to lose its last field.
     copies.replaceAll(copy ->
-        copy.type == KeyType.UNKNOWN && copy.deadlines.areCopied() ? copy.reopenAt(link) : copy);
+        copy.type == KeyType.UNKNOWN && copy.fieldExpiry.isEnabled() ? copy.reopenAt(link) : copy);
     return copies;
   }
 
   /** Returns a key that is known to be absent. */
   public static RespKey absent(
-      RedisLink link, ByteString name, LongSupplier clockMillis, FieldDeadlines deadlines) {
-    return new RespKey(link, name, clockMillis, deadlines);
+      RedisLink link, ByteString name, LongSupplier clockMillis, FieldExpiryReader fieldExpiry) {
+    return new RespKey(link, name, clockMillis, fieldExpiry);
   }
 
   /**
@@ -149,11 +152,11 @@ public final class RespKey {
             kind == KeyType.HASH
                 ? elements.stream()
                     .filter(field -> !((Element.Field) field).hasExpired(serverMillis))
-                    .map(deadlines::onTargetClock)
+                    .map(fieldExpiry::onTargetClock)
                     .toList()
                 : elements,
             null);
-    instantMillis = expiresAtMillis;
+    serverExpiryMillis = expiresAtMillis;
     if (expiresAtMillis != 0) {
       setTimeToLive(Reply.integer(Math.max(0, expiresAtMillis - serverMillis)));
     }
@@ -161,12 +164,12 @@ public final class RespKey {
 
   /** Opens the key with the same name on the target server. */
   RespKey reopenAt(RedisLink other) {
-    return open(other, List.of(name), clockMillis, deadlines.ofTarget()).getFirst();
+    return open(other, List.of(name), clockMillis, fieldExpiry.forTarget()).getFirst();
   }
 
   private void setType(Reply reply) {
     if (reply instanceof Reply.Failure) {
-      refused(reply);
+      onError(reply);
       return;
     }
     type = TYPES.get(reply instanceof Reply.Status status ? status.text() : bytes(reply));
@@ -177,20 +180,21 @@ public final class RespKey {
 
   private void setTimeToLive(Reply reply) {
     if (reply instanceof Reply.Failure) {
-      refused(reply);
+      onError(reply);
     } else if (integer(reply) < -1) {
       type = null;
     } else if (integer(reply) >= 0) {
       long now = clockMillis.getAsLong();
-      deadlineMillis = now + Math.min(integer(reply), TxnLimits.MAX_EXPIRES_AT_MILLIS - now);
+      expiryFromTtlMillis = now + Math.min(integer(reply), TxnLimits.MAX_EXPIRES_AT_MILLIS - now);
     }
   }
 
-  private void requestInstant(Pipeline pipeline) {
-    if (deadlineMillis != 0) {
+  private void requestExpiryTime(Pipeline pipeline) {
+    if (expiryFromTtlMillis != 0) {
       pipeline.add(
           command("PEXPIRETIME", name),
-          reply -> instantMillis = reply instanceof Reply.Int at ? Math.max(0, at.value()) : 0);
+          reply ->
+              serverExpiryMillis = reply instanceof Reply.Int at ? Math.max(0, at.value()) : 0);
     }
   }
 
@@ -199,9 +203,9 @@ public final class RespKey {
       pipeline.add(
           command("XINFO", "STREAM", name),
           first -> {
-            Reply reply = isTooLarge(first) ? link.ask("XINFO", "STREAM", name) : first;
+            Reply reply = isTooLarge(first) ? link.tryCall("XINFO", "STREAM", name) : first;
             if (reply instanceof Reply.Failure) {
-              refused(reply);
+              onError(reply);
             } else {
               stream = StreamSummary.of(reply);
             }
@@ -213,39 +217,40 @@ public final class RespKey {
     KeyType kind = type;
     if (kind != null && kind != KeyType.UNKNOWN) {
       pipeline.add(
-          ElementPage.request(kind, name, ElementPage.START, FIRST_PAGE, stream.header().lastId()),
+          ElementPage.request(
+              kind, name, ElementPage.START, FIRST_PAGE_SIZE, stream.header().lastId()),
           reply -> {
             if (!(reply instanceof Reply.Failure)) {
-              firstPage = ElementPage.of(kind, reply, ElementPage.START, FIRST_PAGE);
+              firstPage = ElementPage.of(kind, reply, ElementPage.START, FIRST_PAGE_SIZE);
             } else if (!isTooLarge(reply)) {
-              refused(reply);
+              onError(reply);
             }
           });
     }
   }
 
-  private boolean needsDeadlines(ElementPage page) {
-    return type == KeyType.HASH && deadlines.areCopied() && !page.elements().isEmpty();
+  private boolean needsFieldExpiry(ElementPage page) {
+    return type == KeyType.HASH && fieldExpiry.isEnabled() && !page.elements().isEmpty();
   }
 
-  private void requestDeadlines(Pipeline pipeline) {
+  private void requestFieldExpiry(Pipeline pipeline) {
     ElementPage page = firstPage;
-    if (page != null && needsDeadlines(page)) {
+    if (page != null && needsFieldExpiry(page)) {
       pipeline.add(
-          FieldDeadlines.request(name, page),
-          reply -> firstPage = isTooLarge(reply) ? null : withDeadlines(page, reply));
+          FieldExpiryReader.request(name, page),
+          reply -> firstPage = isTooLarge(reply) ? null : withFieldExpiry(page, reply));
     }
   }
 
-  private @Nullable ElementPage withDeadlines(ElementPage page, Reply reply) {
+  private @Nullable ElementPage withFieldExpiry(ElementPage page, Reply reply) {
     if (reply instanceof Reply.Failure) {
-      refused(reply);
+      onError(reply);
       return null;
     }
-    return deadlines.addTo(page, reply);
+    return fieldExpiry.addTo(page, reply);
   }
 
-  private void refused(Reply failure) {
+  private void onError(Reply failure) {
     String text = text(failure);
     // A key that is replaced while it is read counts as absent, until its change is copied.
     if ((isTypeAssumed || !text.startsWith("WRONGTYPE")) && !text.equals("ERR no such key")) {
@@ -257,7 +262,7 @@ public final class RespKey {
   /** Returns whether a reply exceeded the size limit of this client or of a Flotilla server. */
   private static boolean isTooLarge(Reply page) {
     return page instanceof Reply.Failure
-        && (page.equals(RedisLink.NO_ROOM)
+        && (page.equals(RedisLink.REPLY_TOO_LARGE)
             || text(page).matches(".*(exceeds the limit|reply takes more than).*"));
   }
 
@@ -282,7 +287,7 @@ public final class RespKey {
     return type == null && problem == null;
   }
 
-  public boolean hasGroups() {
+  public boolean hasConsumerGroups() {
     return stream.hasGroups();
   }
 
@@ -297,7 +302,7 @@ public final class RespKey {
   /**
    * Returns whether the first page was dropped because the batch's replies exceeded the size limit.
    */
-  public boolean lackedRoom() {
+  public boolean wasFirstPageDropped() {
     return type != null && firstPage == null;
   }
 
@@ -311,10 +316,10 @@ public final class RespKey {
           case null -> Reply.ZERO;
           case STRING, UNKNOWN -> Reply.integer(1);
           case STREAM -> Reply.integer(stream.length());
-          case LIST -> link.ask("LLEN", name);
-          case SET -> link.ask("SCARD", name);
-          case HASH -> link.ask("HLEN", name);
-          case ZSET -> link.ask("ZCARD", name);
+          case LIST -> link.tryCall("LLEN", name);
+          case SET -> link.tryCall("SCARD", name);
+          case HASH -> link.tryCall("HLEN", name);
+          case ZSET -> link.tryCall("ZCARD", name);
         };
     return size instanceof Reply.Int count ? count.value() : 0;
   }
@@ -324,29 +329,29 @@ public final class RespKey {
    * otherwise the TTL.
    */
   long expiresAtMillis() {
-    return instantMillis > 0
-            && Math.abs(instantMillis - deadlineMillis) < EXPIRY_TOLERANCE_MILLIS / 2
-        ? instantMillis
-        : deadlineMillis;
+    return serverExpiryMillis > 0
+            && Math.abs(serverExpiryMillis - expiryFromTtlMillis) < EXPIRY_TOLERANCE_MILLIS / 2
+        ? serverExpiryMillis
+        : expiryFromTtlMillis;
   }
 
   /**
    * Returns whether the key is absent or about to expire, so that the other server may legitimately
    * lack it.
    */
-  public boolean isGoneOrAboutTo() {
+  public boolean isAbsentOrExpiring() {
     return type == null
-        || (deadlineMillis != 0
-            && deadlineMillis - clockMillis.getAsLong() <= EXPIRY_TOLERANCE_MILLIS)
-        || isAboutToLoseItsLastField();
+        || (expiryFromTtlMillis != 0
+            && expiryFromTtlMillis - clockMillis.getAsLong() <= EXPIRY_TOLERANCE_MILLIS)
+        || areAllFieldsExpiring();
   }
 
-  private boolean isAboutToLoseItsLastField() {
+  private boolean areAllFieldsExpiring() {
     return type == KeyType.HASH
         && firstPage != null
         && firstPage.next() == null
         && firstPage.elements().stream()
-            .allMatch(field -> ((Element.Field) field).hasExpired(deadlines.horizonMillis()));
+            .allMatch(field -> ((Element.Field) field).hasExpired(fieldExpiry.horizonMillis()));
   }
 
   /** Reads all elements. A stream's consumer groups come first, as {@link RespTarget} requires. */
@@ -360,8 +365,8 @@ public final class RespKey {
   }
 
   void readGroups(Consumer<Element> elements) {
-    if (hasGroups()) {
-      new ConsumerGroupReader(link, name, clockMillis, this::refused)
+    if (hasConsumerGroups()) {
+      new ConsumerGroupReader(link, name, clockMillis, this::onError)
           .read(stream.header().entriesAdded(), elements);
     }
   }
@@ -381,7 +386,7 @@ public final class RespKey {
       from = firstPage.next();
       firstPage.elements().forEach(elements);
     }
-    for (int count = FIRST_PAGE; from != null && type != null; ) {
+    for (int count = FIRST_PAGE_SIZE; from != null && type != null; ) {
       ElementPage page = readPage(type, from, count);
       if (page != null) {
         page.elements().forEach(elements);
@@ -395,10 +400,11 @@ public final class RespKey {
     ListCursor cursor = new ListCursor();
     if (firstPage != null) {
       cursor
-          .advance(firstPage.elements(), firstPage.next() == null ? Integer.MAX_VALUE : FIRST_PAGE)
+          .advance(
+              firstPage.elements(), firstPage.next() == null ? Integer.MAX_VALUE : FIRST_PAGE_SIZE)
           .forEach(elements);
     }
-    for (int count = FIRST_PAGE; !cursor.hasEnded() && type != null; ) {
+    for (int count = FIRST_PAGE_SIZE; !cursor.hasEnded() && type != null; ) {
       ElementPage page = readPage(type, Long.toString(cursor.start(count)), count);
       if (page != null) {
         cursor.advance(page.elements(), count).forEach(elements);
@@ -410,7 +416,7 @@ public final class RespKey {
   /** Reads a list's elements from index {@code from}, inclusive, to {@code to}, exclusive. */
   void readRange(long from, long to, Consumer<Element> elements) {
     long next = from;
-    for (int count = FIRST_PAGE; next < to && type != null; ) {
+    for (int count = FIRST_PAGE_SIZE; next < to && type != null; ) {
       count = (int) Math.min(count, to - next);
       ElementPage page = readPage(type, Long.toString(next), count);
       if (page != null) {
@@ -429,45 +435,45 @@ public final class RespKey {
             .getFirst();
     if (!(reply instanceof Reply.Failure)) {
       ElementPage page = ElementPage.of(kind, reply, from, count);
-      return needsDeadlines(page)
-          ? withDeadlines(
-              page, link.pipeline(List.of(FieldDeadlines.request(name, page))).getFirst())
+      return needsFieldExpiry(page)
+          ? withFieldExpiry(
+              page, link.pipeline(List.of(FieldExpiryReader.request(name, page))).getFirst())
           : page;
     }
     if (!isTooLarge(reply) || count == 1) {
-      refused(reply);
+      onError(reply);
     }
     return null;
   }
 
   private static int nextCount(int count, @Nullable ElementPage page) {
-    return page == null ? Math.max(1, count / 8) : Math.min(MAX_PAGE, 2 * count);
+    return page == null ? Math.max(1, count / 8) : Math.min(MAX_PAGE_SIZE, 2 * count);
   }
 
   /** Reads both keys, and returns whether they have the same type, expiry and elements. */
   public boolean matches(RespKey copy) {
     boolean isSame =
         (type == null || copy.type == null)
-            ? isGoneOrAboutTo() && copy.isGoneOrAboutTo()
+            ? isAbsentOrExpiring() && copy.isAbsentOrExpiring()
             : matchesMetadata(copy) && matchesElements(copy);
     return isSame && problem == null && copy.problem == null;
   }
 
   boolean matchesMetadata(RespKey copy) {
     return type == copy.type
-        && Math.abs(deadlineMillis - copy.deadlineMillis) <= EXPIRY_TOLERANCE_MILLIS
+        && Math.abs(expiryFromTtlMillis - copy.expiryFromTtlMillis) <= EXPIRY_TOLERANCE_MILLIS
         && stream.matches(copy.stream);
   }
 
   private boolean matchesElements(RespKey copy) {
     KeyType kind = Objects.requireNonNull(type);
-    long startMillis = deadlines.horizonMillis();
+    long startMillis = fieldExpiry.horizonMillis();
     ValueDigest own = new ValueDigest(kind, startMillis);
     ValueDigest other = new ValueDigest(kind, startMillis);
     read(own);
     copy.read(other);
-    long endMillis = deadlines.horizonMillis();
-    return own.after(endMillis) == other.after(endMillis);
+    long endMillis = fieldExpiry.horizonMillis();
+    return own.excludingExpiredBy(endMillis) == other.excludingExpiredBy(endMillis);
   }
 
   /** A pipeline of commands, with a handler for each reply. */
@@ -476,7 +482,7 @@ public final class RespKey {
     private final List<List<ByteString>> commands = new ArrayList<>();
     private final List<Consumer<Reply>> handlers = new ArrayList<>();
 
-    private int words;
+    private int argumentCount;
 
     Pipeline(RedisLink link) {
       this.link = link;
@@ -485,8 +491,8 @@ public final class RespKey {
     void add(List<ByteString> command, Consumer<Reply> handler) {
       commands.add(command);
       handlers.add(handler);
-      words += command.size();
-      if (words > MAX_PIPELINE_WORDS) {
+      argumentCount += command.size();
+      if (argumentCount > MAX_PIPELINE_ARGUMENTS) {
         run();
       }
     }
@@ -496,7 +502,7 @@ public final class RespKey {
       handlers.forEach(handler -> handler.accept(replies.next()));
       commands.clear();
       handlers.clear();
-      words = 0;
+      argumentCount = 0;
     }
   }
 }

@@ -60,7 +60,7 @@ public final class RespTarget implements KeyTarget {
     }
     writer.flush();
     writer
-        .withoutGroups()
+        .streamsWithRejectedGroups()
         .forEach(key ->
             problems.putIfAbsent(
                 key, "its entries are copied, but consumer groups need flotilla upgrade finalize"));

@@ -23,16 +23,16 @@ import java.util.Set;
  * bounded size.
  */
 public final class RespWriter {
-  private static final int PIPELINE_BYTES = 1 << 20;
-  private static final int PIPELINE_COMMANDS = 1_000;
+  private static final int MAX_PIPELINE_BYTES = 1 << 20;
+  private static final int MAX_PIPELINE_COMMANDS = 1_000;
 
   /**
    * The size up to which elements are appended to a command. Even with one more element of maximum
    * size, the command stays within the limit for a single write.
    */
-  private static final int COMMAND_BYTES = 256 << 10;
+  private static final int MAX_COMMAND_BYTES = 256 << 10;
 
-  private static final int COMMAND_WORDS = 1_000;
+  private static final int MAX_COMMAND_ARGUMENTS = 1_000;
 
   private final RedisLink target;
   private final int maxValueBytes;
@@ -41,17 +41,17 @@ public final class RespWriter {
   private final List<List<ByteString>> commands = new ArrayList<>();
   private final List<ByteString> keys = new ArrayList<>();
   private final Map<ByteString, String> failures = new LinkedHashMap<>();
-  private final Set<ByteString> withoutGroups = new LinkedHashSet<>();
+  private final Set<ByteString> streamsWithRejectedGroups = new LinkedHashSet<>();
 
-  private record Deadline(ByteString key, long atMillis) {}
+  private record ExpiryKey(ByteString key, long atMillis) {}
 
   /**
    * The hash fields for each key and expiry time. Their HPEXPIREAT commands are sent at the end of
    * the pipeline, so that each HSET can carry many fields.
    */
-  private final Map<Deadline, List<ByteString>> deadlines = new LinkedHashMap<>();
+  private final Map<ExpiryKey, List<ByteString>> fieldsByExpiry = new LinkedHashMap<>();
 
-  private int fieldsWithDeadlines;
+  private int expiringFieldCount;
   private long pipelineBytes;
 
   /**
@@ -77,14 +77,14 @@ public final class RespWriter {
    * Returns the streams whose consumer groups Flotilla rejected because the cluster's upgrade is
    * not finalized.
    */
-  Set<ByteString> withoutGroups() {
-    return withoutGroups;
+  Set<ByteString> streamsWithRejectedGroups() {
+    return streamsWithRejectedGroups;
   }
 
   void setString(ByteString key, ByteString value, long expiresAtMillis) {
-    requireSize(key, value);
+    checkSize(key, value);
     // SET with PXAT costs Flotilla one write instead of two. Redis before 6.2 lacks PXAT.
-    if (expiresAtMillis != 0 && isFlotilla && clock.isKnown()) {
+    if (expiresAtMillis != 0 && isFlotilla && clock.hasServerTime()) {
       send(key, "SET", key, value, "PXAT", expiresAtMillis);
     } else {
       send(key, "SET", key, value);
@@ -109,7 +109,7 @@ public final class RespWriter {
       case Element.Entry entry -> {
         List<ByteString> add = command("XADD", key, entry.id());
         for (Element.Field field : entry.fields()) {
-          requireSize(key, field.name(), field.value());
+          checkSize(key, field.name(), field.value());
           add.add(field.name());
           add.add(field.value());
         }
@@ -192,7 +192,7 @@ public final class RespWriter {
     if (atMillis != 0) {
       enqueue(
           key,
-          clock.isKnown()
+          clock.hasServerTime()
               ? command("PEXPIREAT", key, atMillis)
               : command("PEXPIRE", key, atMillis - clock.getAsLong()));
     }
@@ -200,56 +200,58 @@ public final class RespWriter {
 
   private void expireField(ByteString key, ByteString field, long atMillis) {
     if (atMillis != 0 && !failures.containsKey(key)) {
-      deadlines.computeIfAbsent(new Deadline(key, atMillis), _ -> new ArrayList<>()).add(field);
+      fieldsByExpiry
+          .computeIfAbsent(new ExpiryKey(key, atMillis), _ -> new ArrayList<>())
+          .add(field);
       pipelineBytes += key.size() + field.size();
-      if (++fieldsWithDeadlines == COMMAND_WORDS) {
+      if (++expiringFieldCount == MAX_COMMAND_ARGUMENTS) {
         flush();
       }
     }
   }
 
-  private void enqueueDeadlines() {
-    deadlines.forEach((deadline, fields) -> {
-      commands.add(command("HPEXPIREAT", deadline.key, deadline.atMillis, "FIELDS", fields.size()));
+  private void enqueueFieldExpiry() {
+    fieldsByExpiry.forEach((expiry, fields) -> {
+      commands.add(command("HPEXPIREAT", expiry.key, expiry.atMillis, "FIELDS", fields.size()));
       commands.getLast().addAll(fields);
-      keys.add(deadline.key);
+      keys.add(expiry.key);
     });
-    deadlines.clear();
-    fieldsWithDeadlines = 0;
+    fieldsByExpiry.clear();
+    expiringFieldCount = 0;
   }
 
-  void send(ByteString key, Object... words) {
-    enqueue(key, command(words));
+  void send(ByteString key, Object... arguments) {
+    enqueue(key, command(arguments));
   }
 
-  private void requireSize(ByteString key, ByteString... words) {
-    for (ByteString word : words) {
-      if (word.size() > maxValueBytes) {
+  private void checkSize(ByteString key, ByteString... arguments) {
+    for (ByteString argument : arguments) {
+      if (argument.size() > maxValueBytes) {
         failures.putIfAbsent(
             key, "it has a value above limits.value-bytes, %,d bytes".formatted(maxValueBytes));
       }
     }
   }
 
-  private void append(String name, ByteString key, ByteString... words) {
-    requireSize(key, words);
-    long bytes = bytesOf(Arrays.asList(words));
+  private void append(String name, ByteString key, ByteString... arguments) {
+    checkSize(key, arguments);
+    long bytes = bytesOf(Arrays.asList(arguments));
     if (!openCommand.equals(name)
         || !keys.getLast().equals(key)
-        || commandBytes + bytes > COMMAND_BYTES
-        || commands.getLast().size() >= COMMAND_WORDS) {
+        || commandBytes + bytes > MAX_COMMAND_BYTES
+        || commands.getLast().size() >= MAX_COMMAND_ARGUMENTS) {
       send(key, name, key);
     }
     if (!failures.containsKey(key)) {
       openCommand = name;
-      Collections.addAll(commands.getLast(), words);
+      Collections.addAll(commands.getLast(), arguments);
       commandBytes += bytes;
       pipelineBytes += bytes;
     }
   }
 
   private void enqueue(ByteString key, List<ByteString> command) {
-    if (pipelineBytes >= PIPELINE_BYTES || commands.size() >= PIPELINE_COMMANDS) {
+    if (pipelineBytes >= MAX_PIPELINE_BYTES || commands.size() >= MAX_PIPELINE_COMMANDS) {
       flush();
     }
     if (!failures.containsKey(key)) {
@@ -265,16 +267,16 @@ public final class RespWriter {
    * Returns the size of the arguments plus a fixed overhead for each, so that empty arguments also
    * count towards the limits.
    */
-  private static long bytesOf(List<ByteString> words) {
+  private static long bytesOf(List<ByteString> arguments) {
     long bytes = 0;
-    for (ByteString word : words) {
-      bytes += word.size() + Long.BYTES;
+    for (ByteString argument : arguments) {
+      bytes += argument.size() + Long.BYTES;
     }
     return bytes;
   }
 
   void flush() {
-    enqueueDeadlines();
+    enqueueFieldExpiry();
     List<Reply> replies = target.pipeline(commands);
     for (int i = 0; i < replies.size(); i++) {
       if (replies.get(i) instanceof Reply.Failure failure) {
@@ -285,7 +287,7 @@ public final class RespWriter {
           throw new RefusalException(target + " answered " + text);
         }
         if (text.contains("upgrade finalize")) {
-          withoutGroups.add(keys.get(i));
+          streamsWithRejectedGroups.add(keys.get(i));
         } else if (!text.startsWith("BUSYGROUP")) {
           failures.putIfAbsent(keys.get(i), text);
         }

@@ -23,19 +23,19 @@ public record SentinelLocator(
   public RedisAddress locate() {
     List<Vote> votes = new ArrayList<>();
     List<String> failures = new ArrayList<>();
-    boolean mayRecover = false;
+    boolean isRetryable = false;
     for (RedisAddress sentinel : sentinels) {
       try (RedisLink link = new RedisEndpoint(sentinel, tls).connect(TIMEOUT)) {
-        votes.add(ask(link));
+        votes.add(query(link));
       } catch (OutageException | RefusalException e) {
         failures.add(String.valueOf(e.getMessage()));
-        mayRecover |= e instanceof OutageException;
+        isRetryable |= e instanceof OutageException;
       }
     }
     if (votes.isEmpty()) {
       String message =
           "no Sentinel confirms the master " + name + ": " + String.join("; ", failures);
-      throw mayRecover ? new OutageException(message, null) : new RefusalException(message);
+      throw isRetryable ? new OutageException(message, null) : new RefusalException(message);
     }
     if (votes.stream().anyMatch(Vote::isFailingOver)) {
       throw new OutageException("a failover of " + name + " is in progress", null);
@@ -43,9 +43,9 @@ public record SentinelLocator(
     return Collections.max(votes, Comparator.comparingLong(Vote::epoch)).master();
   }
 
-  private Vote ask(RedisLink sentinel) {
+  private Vote query(RedisLink sentinel) {
     Map<String, Reply> master = RedisReplies.fields(sentinel.call("SENTINEL", "MASTER", name));
-    if (RedisReplies.text(sentinel.ask("SENTINEL", "CKQUORUM", name)).startsWith("NOQUORUM")) {
+    if (RedisReplies.text(sentinel.tryCall("SENTINEL", "CKQUORUM", name)).startsWith("NOQUORUM")) {
       throw new OutageException(sentinel + " has no quorum", null);
     }
     String host = text(master, "ip");
@@ -54,7 +54,7 @@ public record SentinelLocator(
       throw new RefusalException(sentinel + " lists a master without an address");
     }
     return new Vote(
-        login.at(host, (int) port),
+        login.withHost(host, (int) port),
         number(master, "config-epoch"),
         text(master, "flags").contains("failover_in_progress"));
   }

@@ -53,7 +53,7 @@ public record SentinelUrl(List<RedisAddress> sentinels, String master) {
                     + parts.group("login")
                     + server
                     + parts.group("database")));
-      } catch (TransferException describesAnotherForm) {
+      } catch (TransferException plainUrlError) {
         throw malformed(option);
       }
     }

@@ -14,7 +14,7 @@ public final class TargetClock implements LongSupplier {
   private final LongSupplier nanoTime;
   private final long startNanos;
   private final long startMillis;
-  private final boolean isKnown;
+  private final boolean hasServerTime;
 
   /**
    * Creates a clock.
@@ -26,8 +26,9 @@ public final class TargetClock implements LongSupplier {
 
     this.nanoTime = nanoTime;
     this.startNanos = nanoTime.getAsLong();
-    this.isKnown = time instanceof Reply.Array parts && parts.items().size() == 2;
-    this.startMillis = isKnown ? number(time, 0) * 1_000 + number(time, 1) / 1_000 : localMillis;
+    this.hasServerTime = time instanceof Reply.Array parts && parts.items().size() == 2;
+    this.startMillis =
+        hasServerTime ? number(time, 0) * 1_000 + number(time, 1) / 1_000 : localMillis;
   }
 
   private static long number(Reply time, int index) {
@@ -39,7 +40,7 @@ public final class TargetClock implements LongSupplier {
     return startMillis + TimeUnit.NANOSECONDS.toMillis(nanoTime.getAsLong() - startNanos);
   }
 
-  boolean isKnown() {
-    return isKnown;
+  boolean hasServerTime() {
+    return hasServerTime;
   }
 }

@@ -13,11 +13,11 @@ import java.util.function.Consumer;
  * afterwards.
  */
 final class ValueDigest implements Consumer<Element> {
-  private static final long NEAR_SECONDS = 3_600;
+  private static final long BUCKETED_SECONDS = 3_600;
 
   private final KeyType type;
   private final long firstSecond;
-  private final NavigableMap<Long, Long> nearSums = new TreeMap<>();
+  private final NavigableMap<Long, Long> sumsByExpirySecond = new TreeMap<>();
   private long sum;
   private long index;
 
@@ -33,11 +33,11 @@ final class ValueDigest implements Consumer<Element> {
   @Override
   public void accept(Element element) {
     long hash = ElementHashes.hash(type, element, type == KeyType.LIST ? index++ : 0);
-    long deadline = element instanceof Element.Field field ? field.expiresAtMillis() : 0;
-    if (deadline == 0 || deadline / 1_000 > firstSecond + NEAR_SECONDS) {
+    long expiresAt = element instanceof Element.Field field ? field.expiresAtMillis() : 0;
+    if (expiresAt == 0 || expiresAt / 1_000 > firstSecond + BUCKETED_SECONDS) {
       sum += hash;
     } else {
-      nearSums.merge(Math.max(firstSecond, deadline / 1_000), hash, Long::sum);
+      sumsByExpirySecond.merge(Math.max(firstSecond, expiresAt / 1_000), hash, Long::sum);
     }
   }
 
@@ -45,10 +45,10 @@ final class ValueDigest implements Consumer<Element> {
    * Returns the digest without the fields that expire by {@code millis}, which must not precede the
    * start time.
    */
-  long after(long millis) {
+  long excludingExpiredBy(long millis) {
     long total = sum;
-    for (long near : nearSums.tailMap(millis / 1_000, false).values()) {
-      total += near;
+    for (long bucketSum : sumsByExpirySecond.tailMap(millis / 1_000, false).values()) {
+      total += bucketSum;
     }
     return total;
   }

@@ -102,7 +102,7 @@ class FileImportTest {
 
   private static String export(int keys, int valueBytes) throws Exception {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
-    ExportMarks.Writer writer = new ExportMarks.Writer(out);
+    ExportMarkers.Writer writer = new ExportMarkers.Writer(out);
     byte[] value = "v".repeat(valueBytes).getBytes(StandardCharsets.UTF_8);
     for (int i = 0; i < keys; i++) {
       writer.add(new ExportedKey(new byte[] {(byte) ('a' + i)}, value, 1, OptionalLong.empty()));

@@ -9,7 +9,7 @@ import dev.flotilla.proto.level.Levels;
 import dev.flotilla.transfer.cluster.StoreConnection;
 import dev.flotilla.transfer.cluster.StoreTarget;
 import dev.flotilla.transfer.file.ScratchFiles;
-import dev.flotilla.transfer.resp.FieldDeadlines;
+import dev.flotilla.transfer.resp.FieldExpiryReader;
 import dev.flotilla.transfer.resp.OutageException;
 import dev.flotilla.transfer.resp.RedisEndpoint;
 import dev.flotilla.transfer.resp.RedisLink;
@@ -71,7 +71,8 @@ final class DirectWritesTest {
               default -> ScriptedRedis.bulk("v");
             });
     link = new RedisEndpoint(source.address(), RedisTls.DEFAULT).connect();
-    return RespKey.open(link, RedisLink.command((Object[]) names), () -> 0, FieldDeadlines.IGNORED);
+    return RespKey.open(
+        link, RedisLink.command((Object[]) names), () -> 0, FieldExpiryReader.IGNORED);
   }
 
   @Test

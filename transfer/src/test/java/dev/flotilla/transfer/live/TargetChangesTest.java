@@ -42,23 +42,23 @@ final class TargetChangesTest {
   void aWatchThatHasStartedAgainIsALoss() throws Exception {
     subscribe();
     info = STATISTICS.formatted(2, 1);
-    assertThat(changes.take(false).loss).isNotNull();
+    assertThat(changes.take(false).lossReason).isNotNull();
   }
 
   @Test
   void aLateWatchIsAwaitedAtTheCutover() throws Exception {
     subscribe();
     info = STATISTICS.formatted(1, 0);
-    assertThat(changes.take(false).loss).isNull();
+    assertThat(changes.take(false).lossReason).isNull();
     assertThatThrownBy(() -> changes.take(true)).isInstanceOf(OutageException.class);
     info = STATISTICS.formatted(1, 1);
-    assertThat(changes.take(true).loss).isNull();
+    assertThat(changes.take(true).lossReason).isNull();
   }
 
   @Test
   void aBalancerThatCannotTellHasLostChanges() throws Exception {
     info = "";
     subscribe();
-    assertThat(changes.take(false).loss).isNotNull();
+    assertThat(changes.take(false).lossReason).isNotNull();
   }
 }

@@ -46,7 +46,7 @@ public final class ScriptedRedis implements AutoCloseable {
     try (client) {
       BoundedReplyReader in = new BoundedReplyReader(client.getInputStream(), 1_024);
       while (true) {
-        in.resetRoom();
+        in.resetBudget();
         String command =
             RedisReplies.items(in.next()).stream()
                 .map(RedisReplies::text)

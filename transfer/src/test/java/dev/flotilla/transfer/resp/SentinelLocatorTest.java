@@ -62,7 +62,8 @@ final class SentinelLocatorTest {
     RedisAddress first = new RedisAddress(true, "a", 26_379, "ann", "p@/w", 2);
     assertThat(SentinelUrl.parse("--redis", url))
         .isEqualTo(
-            new SentinelUrl(List.of(first, first.at("[::1]", 26_379), first.at("b", 7)), "shop"));
+            new SentinelUrl(
+                List.of(first, first.withHost("[::1]", 26_379), first.withHost("b", 7)), "shop"));
   }
 
   @ParameterizedTest

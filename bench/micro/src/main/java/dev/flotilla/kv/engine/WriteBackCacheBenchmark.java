@@ -67,7 +67,7 @@ public class WriteBackCacheBenchmark extends MicroBenchmark {
   }
 
   private void put(byte[] key) {
-    if (!cache.hasRoomFor(2 * RECORD_BYTES)) {
+    if (!cache.hasCapacityFor(2 * RECORD_BYTES)) {
       // Marks the records as written, because there is no store to flush them to.
       cache.freeze();
       cache.release();

@@ -9,29 +9,29 @@ public interface CacheEvents {
   CacheEvents NONE = new CacheEvents() {};
 
   /** Records that a majority confirmed a group's leader for the given number of reads. */
-  default void confirmed(int reads) {}
+  default void onLeaderConfirmed(int reads) {}
 
   /** Records keys served from records that were cached before their reads arrived. */
-  default void hit(int keys) {}
+  default void onHit(int keys) {}
 
   /** Records keys served from records that a roll call had to fetch. */
-  default void fetched(int keys) {}
+  default void onFetch(int keys) {}
 
   /** Records keys that fell back to an ordinary read at the leader. */
-  default void passedOn(int keys) {}
+  default void onFallback(int keys) {}
 
   /** Records keys served as stale reads, without waiting for a roll call. */
-  default void answeredStale(int keys) {}
+  default void onStaleRead(int keys) {}
 
   /** Records that a write used a cached record speculatively, to be validated by its commit. */
-  default void guessed() {}
+  default void onSpeculativeRead() {}
 
   /**
    * Records that all of a group's records were dropped, because its leader did not recognise the
    * cache's position in the invalidation log.
    */
-  default void emptied() {}
+  default void onGroupInvalidated() {}
 
   /** Records that the cache's heap usage grew by the given number of bytes. */
-  default void grown(long bytes) {}
+  default void onGrowth(long bytes) {}
 }

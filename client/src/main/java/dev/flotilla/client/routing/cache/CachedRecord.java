@@ -26,7 +26,7 @@ public record CachedRecord(
     return changeRevision != 0;
   }
 
-  boolean isDue(long groupMillis) {
+  boolean isExpired(long groupMillis) {
     return expiresAtMillis != 0 && expiresAtMillis <= groupMillis;
   }
 }

@@ -19,16 +19,16 @@ import org.jspecify.annotations.Nullable;
  * the records that the response brought.
  */
 final class GroupCache {
-  record Cursor(long journalStamp, long position) {}
+  record Cursor(long logEpoch, long position) {}
 
   /**
    * How a response relates to the cache, which other roll calls may have advanced since the request
    * was sent.
    */
-  enum Fit {
+  enum AdvanceResult {
     CONTINUES,
     /** The leader did not recognise the cursor, so all records are dropped. */
-    BEGINS_ANEW,
+    RESET,
     /**
      * The cache is further ahead in the same log. The response's records may have changed since.
      */
@@ -47,17 +47,17 @@ final class GroupCache {
   private @Nullable Leadership leadership;
 
   private long term;
-  private long journal;
+  private long logId;
   private long position;
 
   /** The lowest valid fill number. Records with a lower one were stored before the last reset. */
-  private long minStamp;
+  private long minFillNumber;
 
   private long groupMillis;
-  private boolean hasClaims;
+  private boolean hasReservations;
 
   /** The time at which the roll call that reported {@link #groupMillis} was sent. */
-  private long askedNanos;
+  private long lastSentNanos;
 
   GroupCache(int group, RecordCache cache, CacheEvents events) {
     this.servedSlots = new ServedSlots(group);
@@ -81,96 +81,97 @@ final class GroupCache {
 
   /** Returns an upper estimate of the leader's current clock. */
   long latestMillis(long nowNanos) {
-    return groupMillis + 1 + TimeUnit.NANOSECONDS.toMillis(nowNanos - askedNanos);
+    return groupMillis + 1 + TimeUnit.NANOSECONDS.toMillis(nowNanos - lastSentNanos);
   }
 
   /**
    * Returns whether the last response belongs to a roll call that was sent after the given time.
    */
-  boolean wasAskedAfter(long nanos) {
-    return leadership != null && askedNanos - nanos > 0;
+  boolean wasRefreshedAfter(long nanos) {
+    return leadership != null && lastSentNanos - nanos > 0;
   }
 
   /**
    * Returns whether the leader last reported any reservations (advisory holds on contended keys,
    * "claims" on the wire).
    */
-  boolean hasClaims() {
-    return hasClaims;
+  boolean hasReservations() {
+    return hasReservations;
   }
 
-  ReadJournal.Builder cursor() {
+  ReadJournal.Builder newRequest() {
     // An empty request would ask only for the term.
-    return servedSlots.tell(
-        ReadJournal.newBuilder().setJournal(journal).setPosition(journal == 0 ? 1 : position),
-        askedNanos);
+    return servedSlots.addTo(
+        ReadJournal.newBuilder().setJournal(logId).setPosition(logId == 0 ? 1 : position),
+        lastSentNanos);
   }
 
   /** Returns the position that a request built now would carry. */
-  Cursor place() {
-    return new Cursor(minStamp, position);
+  Cursor currentCursor() {
+    return new Cursor(minFillNumber, position);
   }
 
   /**
    * Returns a number that changes whenever the records are dropped because of an unknown cursor.
    */
-  long journalStamp() {
-    return minStamp;
+  long logEpoch() {
+    return minFillNumber;
   }
 
   /**
    * Applies a leader's response.
    *
-   * @param asked the cursor that the request carried
-   * @param stamp the response's fill number, higher than that of any record
+   * @param sentCursor the cursor that the request carried
+   * @param fillNumber the response's fill number, higher than that of any record
    */
-  Fit advance(Cursor asked, Reply reply, JournalPage page, long stamp, long sentNanos) {
+  AdvanceResult advance(
+      Cursor sentCursor, Reply reply, JournalPage page, long fillNumber, long sentNanos) {
     boolean continues =
         page.getContinues()
             && leadership != null
             && leadership.getNumber() == reply.getLeadership().getNumber();
-    if (asked.journalStamp != minStamp || (!continues && asked.position != position)) {
-      return Fit.OUTDATED;
+    if (sentCursor.logEpoch != minFillNumber || (!continues && sentCursor.position != position)) {
+      return AdvanceResult.OUTDATED;
     }
     if (continues) {
       // Each log position has one change. Skip those that overlapping roll calls have already
       // applied.
-      for (long i = position - asked.position; i < page.getChangedHashesCount(); i++) {
-        dropChanged(page.getChangedHashes((int) i), page.getChangedRevisions((int) i));
+      for (long i = position - sentCursor.position; i < page.getChangedHashesCount(); i++) {
+        invalidate(page.getChangedHashes((int) i), page.getChangedRevisions((int) i));
       }
     } else {
-      minStamp = stamp;
+      minFillNumber = fillNumber;
       if (leadership != null) {
-        events.emptied();
+        events.onGroupInvalidated();
       }
     }
-    if (!continues || sentNanos - askedNanos >= 0) {
+    if (!continues || sentNanos - lastSentNanos >= 0) {
       leadership = reply.getLeadership();
       term = reply.getTerm();
       groupMillis = reply.getGroupMillis();
-      askedNanos = sentNanos;
-      hasClaims = page.getHasClaims();
+      lastSentNanos = sentNanos;
+      hasReservations = page.getHasClaims();
     }
     if (continues && page.getPosition() < position) {
-      return Fit.OVERTAKEN;
+      return AdvanceResult.OVERTAKEN;
     }
-    journal = page.getJournal();
+    logId = page.getJournal();
     position = page.getPosition();
-    return continues ? Fit.CONTINUES : Fit.BEGINS_ANEW;
+    return continues ? AdvanceResult.CONTINUES : AdvanceResult.RESET;
   }
 
   /**
    * Invalidates a changed record. A speculative record (the result of this balancer's own commit)
    * survives the invalidations caused by that commit and earlier ones.
    */
-  private void dropChanged(long hash, long changeRevision) {
+  private void invalidate(long hash, long changeRevision) {
     long address = cache.find(hash);
     if (address == RecordCache.NONE) {
       return;
     }
     long cached = cache.changeRevision(address);
     boolean isKnown = changeRevision == 0 ? cached == 0 : changeRevision <= cached;
-    if (cache.standing(address) != RecordCache.Standing.GUESS || !isKnown) {
+    if (cache.state(address) != RecordCache.State.SPECULATIVE || !isKnown) {
       cache.drop(address);
     }
   }
@@ -179,43 +180,43 @@ final class GroupCache {
    * Stores a record of the response that was just applied. Returns false if the leader omitted the
    * record.
    */
-  boolean fill(ByteString key, JournalRecord given, long stamp) {
+  boolean fill(ByteString key, JournalRecord fetched, long fillNumber) {
     long hash = KeyHash.of(key);
     CachedRecord record =
-        given.getState() == JournalRecord.State.STATE_PRESENT
-            ? recordOf(given)
+        fetched.getState() == JournalRecord.State.STATE_PRESENT
+            ? recordOf(fetched)
             : CachedRecord.ABSENT;
-    if (given.getState() == JournalRecord.State.STATE_TOO_LARGE) {
-      cache.put(hash, key, group, stamp, RecordCache.Standing.TOO_LARGE, record);
+    if (fetched.getState() == JournalRecord.State.STATE_TOO_LARGE) {
+      cache.put(hash, key, group, fillNumber, RecordCache.State.TOO_LARGE, record);
       return false;
     }
-    if (given.getType() == ValueType.UNRECOGNIZED
-        || (!record.isPresent() && given.getState() != JournalRecord.State.STATE_ABSENT)) {
+    if (fetched.getType() == ValueType.UNRECOGNIZED
+        || (!record.isPresent() && fetched.getState() != JournalRecord.State.STATE_ABSENT)) {
       return false;
     }
     long address = find(hash, key);
-    RecordCache.Standing standing =
-        address == RecordCache.NONE ? RecordCache.Standing.DROPPED : cache.standing(address);
+    RecordCache.State state =
+        address == RecordCache.NONE ? RecordCache.State.DROPPED : cache.state(address);
     boolean isOvertaken =
-        standing == RecordCache.Standing.GUESS
+        state == RecordCache.State.SPECULATIVE
             && record.isPresent()
             && cache.changeRevision(address) > record.changeRevision();
     // An already cached record keeps its fill number, because a read of several groups may use only
     // records that were cached before it began.
-    if (standing != RecordCache.Standing.FILLED && !isOvertaken) {
-      cache.put(hash, key, group, stamp, RecordCache.Standing.FILLED, record);
+    if (state != RecordCache.State.FILLED && !isOvertaken) {
+      cache.put(hash, key, group, fillNumber, RecordCache.State.FILLED, record);
     }
     return true;
   }
 
-  private static CachedRecord recordOf(JournalRecord given) {
+  private static CachedRecord recordOf(JournalRecord fetched) {
     return new CachedRecord(
-        given.getType(),
-        given.getValue(),
-        given.getRevision(),
-        given.getChangeRevision(),
-        given.getExpiresAtMillis(),
-        given.getHasParts());
+        fetched.getType(),
+        fetched.getValue(),
+        fetched.getRevision(),
+        fetched.getChangeRevision(),
+        fetched.getExpiresAtMillis(),
+        fetched.getHasParts());
   }
 
   /**
@@ -223,13 +224,13 @@ final class GroupCache {
    * RecordCache#NONE}.
    */
   long find(long hash, ByteString key) {
-    return cache.find(hash, key, group, minStamp);
+    return cache.find(hash, key, group, minFillNumber);
   }
 
   /** Like {@link #find}, but only for a record that may serve a read. */
   long findFilled(long hash, ByteString key) {
     long address = find(hash, key);
-    return address != RecordCache.NONE && cache.standing(address) == RecordCache.Standing.FILLED
+    return address != RecordCache.NONE && cache.state(address) == RecordCache.State.FILLED
         ? address
         : RecordCache.NONE;
   }

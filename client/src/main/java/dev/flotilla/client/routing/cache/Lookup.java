@@ -16,11 +16,11 @@ public abstract class Lookup {
   static final int MAX_VALUE_BYTES = 1 << 20;
 
   final List<ByteString> keys;
-  final boolean atOneInstant;
+  final boolean atomic;
   final long[] hashes;
 
   /** The group of each key. */
-  final GroupRoll[] groups;
+  final GroupRollCaller[] groups;
 
   final CachedRecord[] records;
 
@@ -31,10 +31,10 @@ public abstract class Lookup {
   boolean needsOlderRecords;
 
   /** The cache's fill number (its count of leader responses) when the read arrived. */
-  long arrival;
+  long fillNumberAtArrival;
 
   /** The cache's fill number when the read last began to wait. */
-  long since;
+  long fillNumberAtWait;
 
   int awaitedGroups;
   int rounds;
@@ -50,13 +50,13 @@ public abstract class Lookup {
   /**
    * Creates a read.
    *
-   * @param atOneInstant false if each group may be read at a different instant
+   * @param atomic false if each group may be read at a different instant
    */
-  protected Lookup(List<ByteString> keys, boolean atOneInstant) {
+  protected Lookup(List<ByteString> keys, boolean atomic) {
     this.keys = keys;
-    this.atOneInstant = atOneInstant;
+    this.atomic = atomic;
     this.hashes = new long[keys.size()];
-    this.groups = new GroupRoll[keys.size()];
+    this.groups = new GroupRollCaller[keys.size()];
     this.records = new CachedRecord[keys.size()];
   }
 
@@ -69,10 +69,10 @@ public abstract class Lookup {
   }
 
   /** Called on the event loop when all records are available. */
-  protected abstract void found();
+  protected abstract void onFound();
 
   /** Called on the event loop when the keys need an ordinary read. */
-  protected abstract void missed();
+  protected abstract void onFallback();
 
   /** Returns the record of the key at this index. */
   public final CachedRecord record(int index) {
@@ -88,7 +88,7 @@ public abstract class Lookup {
    * Returns the clock of one key's group, as its leader last reported it. Call on the event loop.
    */
   public final long groupMillis(int index) {
-    return groups[index].view.groupMillis();
+    return groups[index].groupCache.groupMillis();
   }
 
   public final int group(int index) {
@@ -97,6 +97,6 @@ public abstract class Lookup {
 
   /** Returns the term of the leader that confirmed the record at this index. */
   public final long term(int index) {
-    return groups[index].view.term();
+    return groups[index].groupCache.term();
   }
 }

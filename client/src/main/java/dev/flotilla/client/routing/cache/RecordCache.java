@@ -24,7 +24,7 @@ final class RecordCache {
   static final int MAX_VALUE_BYTES = 16 << 10;
 
   /** The state of a cached record, which determines how it may be used. */
-  enum Standing {
+  enum State {
     /** The record is invalid, and only occupies space. */
     DROPPED,
     /** The record was fetched from the leader and has not been invalidated since. */
@@ -33,24 +33,24 @@ final class RecordCache {
      * The record is the result of a local commit, and may serve only speculative reads, which a
      * later commit validates.
      */
-    GUESS,
+    SPECULATIVE,
     /** The record is an empty marker for a value that is too large to cache. */
     TOO_LARGE
   }
 
-  private static final Standing[] STANDINGS = Standing.values();
+  private static final State[] STATES = State.values();
 
   // The offsets of a record's header fields, which its key and value follow. HAS_PARTS is set if
   // the key may have sub-records, such as the pages of a collection.
-  private static final int STAMP = 0;
+  private static final int FILL_NUMBER = 0;
   private static final int REVISION = 8;
   private static final int CHANGE_REVISION = 16;
   private static final int EXPIRES_AT = 24;
   private static final int GROUP = 32;
-  private static final int ROOM = 36;
+  private static final int CAPACITY = 36;
   private static final int KEY_BYTES = 38;
   private static final int VALUE_BYTES = 40;
-  private static final int STANDING = 42;
+  private static final int STATE = 42;
   private static final int TYPE = 43;
   private static final int HAS_PARTS = 44;
   private static final int HEADER_BYTES = 45;
@@ -69,15 +69,15 @@ final class RecordCache {
   private static final int MAX_PROBES = 16;
 
   private static final int PREFETCHED_BYTES = 256;
-  private static final int FIRST_SLOTS = 256;
+  private static final int INITIAL_SLOTS = 256;
   private static final int SLOT_BYTES = 2 * Long.BYTES;
 
   private final @Nullable ByteBuffer[] segments;
   private final int maxSlots;
-  private final byte[] soughtKey = new byte[MAX_KEY_BYTES];
+  private final byte[] keyBuffer = new byte[MAX_KEY_BYTES];
 
   /** An open-addressing table of (hash, address) pairs. The address of a never-used slot is 0. */
-  private long[] index = new long[2 * FIRST_SLOTS];
+  private long[] index = new long[2 * INITIAL_SLOTS];
 
   /** Keeps the compiler from dropping the reads of {@link #prefetch}. */
   @SuppressWarnings("UnusedVariable")
@@ -92,18 +92,18 @@ final class RecordCache {
   /** The number of the newest segment, and its index in the ring. */
   private long headSegment;
 
-  private int headPlace;
+  private int headRingIndex;
 
   /** The lowest address that has not been overwritten. */
   private long tail = SEGMENT_BYTES;
 
   /** The address below which records are close to eviction, and are reinserted when read. */
-  private long oldBelow;
+  private long reinsertBelow;
 
   /** Creates a cache that uses up to a quarter of {@code maxBytes} for its index. */
   RecordCache(long maxBytes) {
     maxSlots =
-        (int) Math.clamp(Long.highestOneBit(maxBytes / 4 / SLOT_BYTES), FIRST_SLOTS, 1 << 26);
+        (int) Math.clamp(Long.highestOneBit(maxBytes / 4 / SLOT_BYTES), INITIAL_SLOTS, 1 << 26);
     long ringBytes = maxBytes - (long) maxSlots * SLOT_BYTES;
     segments = new ByteBuffer[Math.clamp(ringBytes / SEGMENT_BYTES, MIN_SEGMENTS, 1 << 20)];
   }
@@ -158,9 +158,9 @@ final class RecordCache {
    * Returns the address of the record of this key and group, or {@link #NONE} if it is missing,
    * dropped or has a lower fill number.
    */
-  long find(long hash, ByteString key, int group, long minStamp) {
+  long find(long hash, ByteString key, int group, long minFillNumber) {
     long address = find(hash);
-    if (address == NONE || standing(address) == Standing.DROPPED || stamp(address) < minStamp) {
+    if (address == NONE || state(address) == State.DROPPED || fillNumber(address) < minFillNumber) {
       return NONE;
     }
     ByteBuffer segment = segment(address);
@@ -169,17 +169,17 @@ final class RecordCache {
     if (segment.getInt(at + GROUP) != group || segment.getChar(at + KEY_BYTES) != size) {
       return NONE;
     }
-    key.copyTo(soughtKey, 0);
+    key.copyTo(keyBuffer, 0);
     int from = at + HEADER_BYTES;
-    return Arrays.equals(soughtKey, 0, size, segment.array(), from, from + size) ? address : NONE;
+    return Arrays.equals(keyBuffer, 0, size, segment.array(), from, from + size) ? address : NONE;
   }
 
-  Standing standing(long address) {
-    return STANDINGS[segment(address).get(offset(address) + STANDING)];
+  State state(long address) {
+    return STATES[segment(address).get(offset(address) + STATE)];
   }
 
-  long stamp(long address) {
-    return segment(address).getLong(offset(address) + STAMP);
+  long fillNumber(long address) {
+    return segment(address).getLong(offset(address) + FILL_NUMBER);
   }
 
   long changeRevision(long address) {
@@ -187,7 +187,7 @@ final class RecordCache {
   }
 
   void drop(long address) {
-    segment(address).put(offset(address) + STANDING, (byte) Standing.DROPPED.ordinal());
+    segment(address).put(offset(address) + STATE, (byte) State.DROPPED.ordinal());
   }
 
   /** Returns a copy of the record that {@link #find} has found for this hash and key. */
@@ -207,15 +207,15 @@ final class RecordCache {
                 segment.getLong(at + CHANGE_REVISION),
                 segment.getLong(at + EXPIRES_AT),
                 segment.get(at + HAS_PARTS) != 0);
-    if (address < oldBelow) {
-      put(hash, key, segment.getInt(at + GROUP), stamp(address), standing(address), record);
+    if (address < reinsertBelow) {
+      put(hash, key, segment.getInt(at + GROUP), fillNumber(address), state(address), record);
     }
     return record;
   }
 
   /** Replaces the record with this hash. If the new record is too large, only drops the old one. */
   void put(
-      long hash, ByteString key, int group, long stamp, Standing standing, CachedRecord record) {
+      long hash, ByteString key, int group, long fillNumber, State state, CachedRecord record) {
     ByteString value = record.value();
     long address = find(hash);
     if (key.size() > MAX_KEY_BYTES || value.size() > MAX_VALUE_BYTES) {
@@ -226,59 +226,59 @@ final class RecordCache {
     }
     int bytes = HEADER_BYTES + key.size() + value.size();
     if (address == NONE
-        || address < oldBelow
-        || segment(address).getChar(offset(address) + ROOM) < bytes) {
+        || address < reinsertBelow
+        || segment(address).getChar(offset(address) + CAPACITY) < bytes) {
       address = append((bytes + ALIGNMENT - 1) & -ALIGNMENT);
-      link(hash, address);
+      addToIndex(hash, address);
     }
     ByteBuffer segment = segment(address);
     int at = offset(address);
     segment
-        .putLong(at + STAMP, stamp)
+        .putLong(at + FILL_NUMBER, fillNumber)
         .putLong(at + REVISION, record.revision())
         .putLong(at + CHANGE_REVISION, record.changeRevision())
         .putLong(at + EXPIRES_AT, record.expiresAtMillis())
         .putInt(at + GROUP, group)
         .putChar(at + KEY_BYTES, (char) key.size())
         .putChar(at + VALUE_BYTES, (char) value.size())
-        .put(at + STANDING, (byte) standing.ordinal())
+        .put(at + STATE, (byte) state.ordinal())
         .put(at + TYPE, (byte) record.type().getNumber())
         .put(at + HAS_PARTS, (byte) (record.mayHaveParts() ? 1 : 0));
     key.copyTo(segment.array(), at + HEADER_BYTES);
     value.copyTo(segment.array(), at + HEADER_BYTES + key.size());
   }
 
-  private long append(int room) {
-    if (offset(head) + room > SEGMENT_BYTES) {
+  private long append(int capacity) {
+    if (offset(head) + capacity > SEGMENT_BYTES) {
       head += SEGMENT_BYTES - offset(head);
     }
     if (offset(head) == 0) {
       beginSegment();
     }
     long address = head;
-    head += room;
-    segment(address).putChar(offset(address) + ROOM, (char) room);
+    head += capacity;
+    segment(address).putChar(offset(address) + CAPACITY, (char) capacity);
     return address;
   }
 
   private void beginSegment() {
     headSegment = head >>> SEGMENT_SHIFT;
-    headPlace = (int) (headSegment % segments.length);
-    int place = headPlace;
-    if (segments[place] == null) {
-      segments[place] = ByteBuffer.allocate(SEGMENT_BYTES).order(ByteOrder.LITTLE_ENDIAN);
+    headRingIndex = (int) (headSegment % segments.length);
+    int ringIndex = headRingIndex;
+    if (segments[ringIndex] == null) {
+      segments[ringIndex] = ByteBuffer.allocate(SEGMENT_BYTES).order(ByteOrder.LITTLE_ENDIAN);
       allocatedSegments++;
     }
     long ringBytes = (long) segments.length * SEGMENT_BYTES;
     tail = Math.max(tail, head + SEGMENT_BYTES - ringBytes);
-    oldBelow = head + SEGMENT_BYTES - ringBytes / 4 * 3;
+    reinsertBelow = head + SEGMENT_BYTES - ringBytes / 4 * 3;
   }
 
   /**
    * Adds an index entry. If no probed slot is free, replaces the entry of the oldest record among
    * them.
    */
-  private void link(long hash, long address) {
+  private void addToIndex(long hash, long address) {
     if (usedSlots > index.length / 4 && index.length / 2 < maxSlots) {
       grow();
     }
@@ -302,19 +302,19 @@ final class RecordCache {
     usedSlots = 0;
     for (int at = 0; at < old.length; at += 2) {
       if (old[at + 1] >= tail) {
-        link(old[at], old[at + 1]);
+        addToIndex(old[at], old[at + 1]);
       }
     }
   }
 
   private ByteBuffer segment(long address) {
-    return Objects.requireNonNull(segments[placeOf(address)]);
+    return Objects.requireNonNull(segments[ringIndexOf(address)]);
   }
 
-  private int placeOf(long address) {
+  private int ringIndexOf(long address) {
     // Avoids a division, which would cost more than the rest of a read.
-    int place = headPlace - (int) ((headSegment - (address >>> SEGMENT_SHIFT)));
-    return place < 0 ? place + segments.length : place;
+    int ringIndex = headRingIndex - (int) ((headSegment - (address >>> SEGMENT_SHIFT)));
+    return ringIndex < 0 ? ringIndex + segments.length : ringIndex;
   }
 
   private static int offset(long address) {

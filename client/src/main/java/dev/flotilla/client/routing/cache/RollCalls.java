@@ -55,9 +55,9 @@ public final class RollCalls {
   /**
    * The interval of the background rounds that let speculative reads see other balancers' writes.
    */
-  private static final long GUESS_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+  private static final long SPECULATIVE_REFRESH_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-  private static final long STALE_PAUSE_NANOS = STALE_BOUND.toNanos() / 3;
+  private static final long STALE_REFRESH_NANOS = STALE_BOUND.toNanos() / 3;
 
   /**
    * How long background rounds continue after the last speculative or stale read. This is also the
@@ -69,37 +69,37 @@ public final class RollCalls {
 
   final RecordCache cache;
   final CacheEvents events;
-  final VoterChoice voters;
+  final VoterSelector voters;
   final IntFunction<GroupView.@Nullable Leader> leaders;
 
   private final LiveLayout layouts;
   private final NodeConnections nodes;
   private final RouterEnvironment loop;
   private final PeriodicTask callbacks;
-  private final Map<Integer, GroupRoll> groups = new LinkedHashMap<>();
+  private final Map<Integer, GroupRollCaller> groups = new LinkedHashMap<>();
 
   /** The groups that have waiting reads, a running round or background rounds. */
-  private final List<GroupRoll> active = new ArrayList<>();
+  private final List<GroupRollCaller> active = new ArrayList<>();
 
   /**
    * The group of each slot, filled lazily and cleared when the layout (the groups and slot table)
    * changes.
    */
-  private final @Nullable GroupRoll[] owners = new GroupRoll[Slots.COUNT];
+  private final @Nullable GroupRollCaller[] owners = new GroupRollCaller[Slots.COUNT];
 
   /** A scratch buffer for a key, because an array is faster to read than a {@code ByteString}. */
   private final byte[] keyBytes = new byte[RecordCache.MAX_KEY_BYTES];
 
   private @Nullable Layout ownersLayout;
-  private long stamp;
+  private long fillNumber;
   private long reportedBytes;
 
   /** The number of running rounds that must end before the next rounds start. */
-  private int holding;
+  private int blockingRounds;
 
-  private boolean callIsDue;
-  private boolean checkIsDue;
-  private boolean warmingIsDue;
+  private boolean roundsScheduled;
+  private boolean checkScheduled;
+  private boolean warmingScheduled;
 
   /**
    * Creates an empty cache.
@@ -123,7 +123,7 @@ public final class RollCalls {
     this.callbacks = loop.task("cached-reads");
     this.cache = new RecordCache(maxBytes);
     this.events = events;
-    this.voters = new VoterChoice(nodes);
+    this.voters = new VoterSelector(nodes);
   }
 
   /**
@@ -141,9 +141,9 @@ public final class RollCalls {
    * path.
    */
   public boolean read(Lookup lookup) {
-    lookup.arrival = stamp;
-    if (!locate(lookup) || !await(lookup)) {
-      events.passedOn(lookup.keys.size());
+    lookup.fillNumberAtArrival = fillNumber;
+    if (!locate(lookup) || !enqueue(lookup)) {
+      events.onFallback(lookup.keys.size());
       return false;
     }
     return true;
@@ -164,27 +164,27 @@ public final class RollCalls {
     int valueBytes = 0;
     long millis = 0;
     for (int i = 0; i < lookup.groups.length; i++) {
-      GroupRoll group = lookup.groups[i];
-      keepWarm(group, STALE_PAUSE_NANOS, now);
+      GroupRollCaller group = lookup.groups[i];
+      keepWarm(group, STALE_REFRESH_NANOS, now);
       long oldest = now - group.staleBoundNanos;
       long after = notBeforeNanos - oldest > 0 ? notBeforeNanos : oldest;
       ByteString key = lookup.keys.get(i);
-      long address = group.view.findFilled(lookup.hashes[i], key);
+      long address = group.groupCache.findFilled(lookup.hashes[i], key);
       if (address == RecordCache.NONE || !group.isConfirmedAfter(after)) {
         return false;
       }
       CachedRecord record = cache.read(address, lookup.hashes[i], key);
-      long groupMillis = group.view.latestMillis(now);
+      long groupMillis = group.groupCache.latestMillis(now);
       millis = Math.max(millis, groupMillis);
       valueBytes += record.value().size();
-      if (record.isDue(groupMillis) || valueBytes > Lookup.MAX_VALUE_BYTES) {
+      if (record.isExpired(groupMillis) || valueBytes > Lookup.MAX_VALUE_BYTES) {
         return false;
       }
       lookup.records[i] = record;
       group.served.add(lookup.hashes[i]);
     }
     lookup.groupMillis = millis;
-    events.answeredStale(lookup.groups.length);
+    events.onStaleRead(lookup.groups.length);
     countServed(lookup);
     return true;
   }
@@ -192,7 +192,7 @@ public final class RollCalls {
   private static void countServed(Lookup lookup) {
     for (int i = 0; i < lookup.groups.length; i++) {
       if (lookup.needsRecord(i)) {
-        lookup.groups[i].view.servedSlots.add(lookup.keys.get(i));
+        lookup.groups[i].groupCache.servedSlots.add(lookup.keys.get(i));
       }
     }
   }
@@ -232,12 +232,12 @@ public final class RollCalls {
     return layout;
   }
 
-  private GroupRoll ownerOf(ByteString key, Layout layout) {
+  private GroupRollCaller ownerOf(ByteString key, Layout layout) {
     return ownerOf(Slots.of(key), layout);
   }
 
-  private GroupRoll ownerOf(int slot, Layout layout) {
-    GroupRoll owner = owners[slot];
+  private GroupRollCaller ownerOf(int slot, Layout layout) {
+    GroupRollCaller owner = owners[slot];
     if (owner == null) {
       owner = groups.computeIfAbsent(layout.slots().groupOf(slot), this::open);
       owners[slot] = owner;
@@ -245,33 +245,33 @@ public final class RollCalls {
     return owner;
   }
 
-  private GroupRoll open(int group) {
-    return new GroupRoll(group, this, now());
+  private GroupRollCaller open(int group) {
+    return new GroupRollCaller(group, this, now());
   }
 
   /**
    * Queues the read for the next round of each of its groups. Returns false if a group accepts no
    * reads.
    */
-  private boolean await(Lookup lookup) {
+  private boolean enqueue(Lookup lookup) {
     long now = now();
-    for (GroupRoll group : lookup.groups) {
-      if (!group.takesReads(now)) {
+    for (GroupRollCaller group : lookup.groups) {
+      if (!group.acceptsReads(now)) {
         return false;
       }
     }
     lookup.awaitedGroups = 0;
-    for (GroupRoll group : lookup.groups) {
+    for (GroupRollCaller group : lookup.groups) {
       activate(group);
       lookup.awaitedGroups += group.add(lookup) ? 1 : 0;
     }
-    lookup.needsOlderRecords = lookup.atOneInstant && lookup.awaitedGroups > 1;
-    lookup.since = stamp;
+    lookup.needsOlderRecords = lookup.atomic && lookup.awaitedGroups > 1;
+    lookup.fillNumberAtWait = fillNumber;
     lookup.rounds++;
     lookup.lacksRecord = false;
     lookup.fetchedKeys = 0;
     lookup.valueBytes = 0;
-    callSoon();
+    scheduleRounds();
     return true;
   }
 
@@ -279,23 +279,23 @@ public final class RollCalls {
    * Notes that one group is done with the read. After the last group, completes, retries or
    * abandons the read.
    */
-  void groupIsRead(Lookup lookup) {
+  void onGroupDone(Lookup lookup) {
     if (--lookup.awaitedGroups > 0) {
       return;
     }
     if (!lookup.lacksRecord) {
-      events.hit(lookup.groups.length - lookup.fetchedKeys);
-      events.fetched(lookup.fetchedKeys);
+      events.onHit(lookup.groups.length - lookup.fetchedKeys);
+      events.onFetch(lookup.fetchedKeys);
       countServed(lookup);
       end(lookup, true);
-    } else if (lookup.rounds == MAX_ROUNDS || !await(lookup)) {
-      passOn(lookup);
+    } else if (lookup.rounds == MAX_ROUNDS || !enqueue(lookup)) {
+      fallBack(lookup);
     }
   }
 
-  void passOn(Lookup lookup) {
+  void fallBack(Lookup lookup) {
     if (!lookup.ended) {
-      events.passedOn(lookup.keys.size());
+      events.onFallback(lookup.keys.size());
       end(lookup, false);
     }
   }
@@ -307,9 +307,9 @@ public final class RollCalls {
     lookup.ended = true;
     try {
       if (found) {
-        lookup.found();
+        lookup.onFound();
       } else {
-        lookup.missed();
+        lookup.onFallback();
       }
     } catch (RuntimeException e) {
       callbacks.run(() -> {
@@ -324,13 +324,13 @@ public final class RollCalls {
    * Returns the key's probable record, or null. The caller must validate the revision in its
    * commit.
    */
-  public @Nullable CachedRecord guess(ByteString key) {
+  public @Nullable CachedRecord readSpeculatively(ByteString key) {
     Layout layout = layout();
-    GroupRoll group = ownerOf(key, layout);
+    GroupRollCaller group = ownerOf(key, layout);
     long now = now();
     long hash = KeyHash.of(key);
-    long address = group.view.find(hash, key);
-    if (address == RecordCache.NONE || cache.standing(address) == RecordCache.Standing.TOO_LARGE) {
+    long address = group.groupCache.find(hash, key);
+    if (address == RecordCache.NONE || cache.state(address) == RecordCache.State.TOO_LARGE) {
       return null;
     }
     CachedRecord record = cache.read(address, hash, key);
@@ -338,12 +338,12 @@ public final class RollCalls {
       // the group's clock is unknown without roll calls
       return record.expiresAtMillis() == 0 ? record : null;
     }
-    keepWarm(group, GUESS_PAUSE_NANOS, now);
-    boolean isCurrent = group.view.wasAskedAfter(now - WARM_NANOS);
-    if (!isCurrent || record.isDue(group.view.latestMillis(now))) {
+    keepWarm(group, SPECULATIVE_REFRESH_NANOS, now);
+    boolean isCurrent = group.groupCache.wasRefreshedAfter(now - WARM_NANOS);
+    if (!isCurrent || record.isExpired(group.groupCache.latestMillis(now))) {
       return null;
     }
-    events.guessed();
+    events.onSpeculativeRead();
     return record;
   }
 
@@ -351,7 +351,7 @@ public final class RollCalls {
    * Returns an upper estimate of the clock of the key's group, or 0 if no leader has reported it.
    */
   public long latestMillis(ByteString key) {
-    GroupCache view = ownerOf(key, layout()).view;
+    GroupCache view = ownerOf(key, layout()).groupCache;
     return view.leadership() == null ? 0 : view.latestMillis(now());
   }
 
@@ -359,40 +359,40 @@ public final class RollCalls {
    * Returns whether the key's group recently had no reservations (advisory holds on contended
    * keys), so that a write need not yield to any.
    */
-  public boolean isUnclaimed(ByteString key) {
+  public boolean isUnreserved(ByteString key) {
     Layout layout = layout();
     if (layout.level() < Levels.V0_5) {
       return false;
     }
-    GroupRoll group = ownerOf(key, layout);
+    GroupRollCaller group = ownerOf(key, layout);
     long now = now();
-    keepWarm(group, GUESS_PAUSE_NANOS, now);
-    long oldest = now - 5 * GUESS_PAUSE_NANOS - group.leaderDistanceNanos;
-    return !group.view.hasClaims() && group.view.wasAskedAfter(oldest);
+    keepWarm(group, SPECULATIVE_REFRESH_NANOS, now);
+    long oldest = now - 5 * SPECULATIVE_REFRESH_NANOS - group.leaderDistanceNanos;
+    return !group.groupCache.hasReservations() && group.groupCache.wasRefreshedAfter(oldest);
   }
 
   /** Caches the result of a local commit for speculative reads. */
-  public void remember(ByteString key, CachedRecord record) {
-    GroupRoll group = ownerOf(key, layout());
+  public void putSpeculative(ByteString key, CachedRecord record) {
+    GroupRollCaller group = ownerOf(key, layout());
     long hash = KeyHash.of(key);
-    long address = group.view.findFilled(hash, key);
+    long address = group.groupCache.findFilled(hash, key);
     if (address == RecordCache.NONE || cache.changeRevision(address) != record.changeRevision()) {
-      cache.put(hash, key, group.id, stamp, RecordCache.Standing.GUESS, record);
+      cache.put(hash, key, group.id, fillNumber, RecordCache.State.SPECULATIVE, record);
       reportSize();
     }
   }
 
-  /** Returns whether the key's cached record comes from {@link #remember}. */
-  public boolean isRemembered(ByteString key) {
+  /** Returns whether the key's cached record comes from {@link #putSpeculative}. */
+  public boolean isSpeculative(ByteString key) {
     long address = cache.find(KeyHash.of(key));
-    return address != RecordCache.NONE && cache.standing(address) == RecordCache.Standing.GUESS;
+    return address != RecordCache.NONE && cache.state(address) == RecordCache.State.SPECULATIVE;
   }
 
   /**
    * Drops a key that has probably changed, so that the next read need not spend a round to find
    * that out.
    */
-  public void forget(ByteString key) {
+  public void invalidate(ByteString key) {
     long address = cache.isEmpty() ? RecordCache.NONE : cache.find(KeyHash.of(key));
     if (address != RecordCache.NONE) {
       cache.drop(address);
@@ -401,82 +401,83 @@ public final class RollCalls {
 
   // ---- rounds ----
 
-  private void activate(GroupRoll group) {
+  private void activate(GroupRollCaller group) {
     if (!group.isActive) {
       group.isActive = true;
       active.add(group);
     }
   }
 
-  void callSoon() {
-    if (!callIsDue && holding == 0) {
-      callIsDue = true; // this event-loop iteration may bring more reads
-      loop.timer().after(0, this::call);
+  void scheduleRounds() {
+    if (!roundsScheduled && blockingRounds == 0) {
+      roundsScheduled = true; // this event-loop iteration may bring more reads
+      loop.timer().after(0, this::startRounds);
     }
   }
 
-  private void call() {
-    callIsDue = false;
+  private void startRounds() {
+    roundsScheduled = false;
     long now = now();
-    for (GroupRoll group : List.copyOf(active)) {
+    for (GroupRollCaller group : List.copyOf(active)) {
       boolean isWarm = group.warmUntilNanos - now > 0;
       boolean isDue =
-          group.hasWaiting() || (isWarm && now - group.calledNanos >= group.warmEveryNanos);
-      if (isDue && (group.hasWaiting() || group.takesReads(now)) && group.mayCall(now)) {
-        holding += group.call(now) ? 1 : 0;
+          group.hasWaiting()
+              || (isWarm && now - group.lastRoundStartNanos >= group.warmIntervalNanos);
+      if (isDue && (group.hasWaiting() || group.acceptsReads(now)) && group.mayStartRound(now)) {
+        blockingRounds += group.startRound(now) ? 1 : 0;
       } else if (!isDue && !isWarm && !group.needsChecks()) {
         active.remove(group);
         group.isActive = false;
       }
     }
-    checkSoon();
+    scheduleCheck();
     reportSize();
   }
 
-  void released() {
-    holding--;
-    callSoon();
+  void onRoundUnblocked() {
+    blockingRounds--;
+    scheduleRounds();
   }
 
-  private void checkSoon() {
-    if (!checkIsDue && active.stream().anyMatch(GroupRoll::needsChecks)) {
-      checkIsDue = true;
+  private void scheduleCheck() {
+    if (!checkScheduled && active.stream().anyMatch(GroupRollCaller::needsChecks)) {
+      checkScheduled = true;
       loop.timer().after(CHECK_NANOS, this::check);
     }
   }
 
   private void check() {
-    checkIsDue = false;
+    checkScheduled = false;
     long now = now();
-    for (GroupRoll group : List.copyOf(active)) {
+    for (GroupRollCaller group : List.copyOf(active)) {
       group.check(now);
     }
-    checkSoon();
+    scheduleCheck();
   }
 
-  private void keepWarm(GroupRoll group, long pauseNanos, long now) {
+  private void keepWarm(GroupRollCaller group, long pauseNanos, long now) {
     boolean wasWarm = group.warmUntilNanos - now > 0;
-    group.warmEveryNanos = wasWarm ? Math.min(group.warmEveryNanos, pauseNanos) : pauseNanos;
+    group.warmIntervalNanos = wasWarm ? Math.min(group.warmIntervalNanos, pauseNanos) : pauseNanos;
     group.warmUntilNanos = now + WARM_NANOS;
     if (!wasWarm) {
       activate(group);
-      warmSoon();
+      scheduleWarming();
     }
   }
 
-  private void warmSoon() {
-    if (!warmingIsDue) {
-      warmingIsDue = true;
+  private void scheduleWarming() {
+    if (!warmingScheduled) {
+      warmingScheduled = true;
       loop.timer().after(WARM_CHECK_NANOS, this::warm);
     }
   }
 
   private void warm() {
-    warmingIsDue = false;
-    callSoon();
+    warmingScheduled = false;
+    scheduleRounds();
     long now = now();
     if (active.stream().anyMatch(group -> group.warmUntilNanos - now > 0)) {
-      warmSoon();
+      scheduleWarming();
     }
   }
 
@@ -500,8 +501,8 @@ public final class RollCalls {
    * Returns the fill number for a leader's response, which marks the records that the response
    * brings.
    */
-  long nextStamp() {
-    return ++stamp;
+  long nextFillNumber() {
+    return ++fillNumber;
   }
 
   long now() {
@@ -510,7 +511,7 @@ public final class RollCalls {
 
   private void reportSize() {
     if (cache.bytes() != reportedBytes) {
-      events.grown(cache.bytes() - reportedBytes);
+      events.onGrowth(cache.bytes() - reportedBytes);
       reportedBytes = cache.bytes();
     }
   }

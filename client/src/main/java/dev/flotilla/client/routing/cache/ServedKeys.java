@@ -12,15 +12,15 @@ import org.jspecify.annotations.Nullable;
  * ReadJournal}). No memory is allocated until the leader requests them.
  */
 final class ServedKeys {
-  private static final int PLACES = 1 << 12;
+  private static final int CAPACITY = 1 << 12;
 
   /**
    * The number of hashes that triggers a report. A poll with hashes waits for the leader's state
    * machine, so most polls carry none.
    */
-  private static final int SEND_COUNT = PLACES / 4;
+  private static final int SEND_COUNT = CAPACITY / 4;
 
-  private static final long SEND_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long SEND_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /** An open-addressing hash set in which 0 marks a free entry, or null while disabled. */
   private long @Nullable [] hashes;
@@ -28,9 +28,9 @@ final class ServedKeys {
   private int count;
   private long sentNanos;
 
-  void setWanted(boolean isWanted, long nowNanos) {
-    if (isWanted != (hashes != null)) {
-      hashes = isWanted ? new long[PLACES] : null;
+  void setEnabled(boolean enabled, long nowNanos) {
+    if (enabled != (hashes != null)) {
+      hashes = enabled ? new long[CAPACITY] : null;
       count = 0;
       sentNanos = nowNanos;
     }
@@ -42,19 +42,19 @@ final class ServedKeys {
     if (table == null || count >= 3 * SEND_COUNT) {
       return;
     }
-    int place = (int) hash & (PLACES - 1);
-    while (table[place] != 0 && table[place] != hash) {
-      place = (place + 1) & (PLACES - 1);
+    int index = (int) hash & (CAPACITY - 1);
+    while (table[index] != 0 && table[index] != hash) {
+      index = (index + 1) & (CAPACITY - 1);
     }
-    count += table[place] == hash ? 0 : 1;
-    table[place] = hash;
+    count += table[index] == hash ? 0 : 1;
+    table[index] = hash;
   }
 
   /** Moves the hashes into the request if enough have accumulated or enough time has passed. */
   ReadJournal.Builder addTo(ReadJournal.Builder request, long nowNanos) {
     long[] table = hashes;
     if (table != null
-        && (count >= SEND_COUNT || (count > 0 && nowNanos - sentNanos >= SEND_NANOS))) {
+        && (count >= SEND_COUNT || (count > 0 && nowNanos - sentNanos >= SEND_INTERVAL_NANOS))) {
       Arrays.stream(table).filter(hash -> hash != 0).forEach(request::addServedHashes);
       Arrays.fill(table, 0);
       count = 0;

@@ -15,12 +15,12 @@ final class ServedSlots {
   /** The sample size, large enough that a single sample cannot make a slot appear hot. */
   private static final int SAMPLES = 16;
 
-  private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+  private static final long REPORT_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   private final int[] slots = new int[SAMPLES];
   private final SplittableRandom random;
-  private int keys;
-  private long toldNanos;
+  private int keyCount;
+  private long reportedNanos;
 
   ServedSlots(long seed) {
     this.random = new SplittableRandom(seed);
@@ -28,24 +28,24 @@ final class ServedSlots {
 
   /** Records a read by reservoir sampling. */
   void add(ByteString key) {
-    if (keys < Integer.MAX_VALUE) {
-      int place = keys < SAMPLES ? keys : random.nextInt(keys + 1);
-      keys++;
-      if (place < SAMPLES) {
-        slots[place] = Slots.of(key);
+    if (keyCount < Integer.MAX_VALUE) {
+      int index = keyCount < SAMPLES ? keyCount : random.nextInt(keyCount + 1);
+      keyCount++;
+      if (index < SAMPLES) {
+        slots[index] = Slots.of(key);
       }
     }
   }
 
   /** Adds the samples to the request at most once per interval, because polls are very frequent. */
-  ReadJournal.Builder tell(ReadJournal.Builder request, long nowNanos) {
-    if (keys > 0 && Math.abs(nowNanos - toldNanos) >= PAUSE_NANOS) {
-      request.setServedKeys(keys);
-      for (int i = 0; i < Math.min(keys, SAMPLES); i++) {
+  ReadJournal.Builder addTo(ReadJournal.Builder request, long nowNanos) {
+    if (keyCount > 0 && Math.abs(nowNanos - reportedNanos) >= REPORT_INTERVAL_NANOS) {
+      request.setServedKeys(keyCount);
+      for (int i = 0; i < Math.min(keyCount, SAMPLES); i++) {
         request.addServedSlots(slots[i]);
       }
-      keys = 0;
-      toldNanos = nowNanos;
+      keyCount = 0;
+      reportedNanos = nowNanos;
     }
     return request;
   }

@@ -53,7 +53,7 @@ final class BatchCall {
   List<CompletableFuture<KvAnswer>> start(List<? extends KvRequest> requests) {
     Layout layout = router.layout();
     SlotTable slots = layout.slots();
-    Map<Integer, Part> open = new LinkedHashMap<>();
+    Map<Integer, GroupBatch> open = new LinkedHashMap<>();
     List<CompletableFuture<KvAnswer>> answers = new ArrayList<>(requests.size());
     for (KvRequest request : requests) {
       if (!(request instanceof KvRequest.Write write) || !LevelCheck.allows(layout, write)) {
@@ -62,22 +62,22 @@ final class BatchCall {
       }
       int slot = Slots.of(write.key());
       int group = slots.groupOf(slot);
-      Part part = open.get(group);
-      if (part == null || !part.hasRoomFor(write)) {
-        if (part != null) {
-          part.send();
+      GroupBatch batch = open.get(group);
+      if (batch == null || !batch.canAdd(write)) {
+        if (batch != null) {
+          batch.send();
         }
-        part = new Part();
-        open.put(group, part);
+        batch = new GroupBatch();
+        open.put(group, batch);
       }
-      answers.add(part.add(write, slot));
+      answers.add(batch.add(write, slot));
     }
-    open.values().forEach(Part::send);
+    open.values().forEach(GroupBatch::send);
     return answers;
   }
 
   private CallOptions remainingTime() {
-    return options.after(router.now() - startNanos);
+    return options.remainingAfter(router.now() - startNanos);
   }
 
   static int sizeOf(KvRequest.Write write) {
@@ -95,7 +95,7 @@ final class BatchCall {
   }
 
   /** Writes to one group that share a command. */
-  private final class Part {
+  private final class GroupBatch {
     private final List<KvRequest.Write> writes = new ArrayList<>();
     private final List<CompletableFuture<KvAnswer>> answers = new ArrayList<>();
     private int bytes;
@@ -107,7 +107,7 @@ final class BatchCall {
      */
     private int lowestSlot = Slots.COUNT;
 
-    boolean hasRoomFor(KvRequest.Write write) {
+    boolean canAdd(KvRequest.Write write) {
       return write.combinable()
           && writes.getFirst().combinable()
           && writes.size() < MAX_WRITES
@@ -124,44 +124,44 @@ final class BatchCall {
 
     void send() {
       if (writes.size() == 1) {
-        sendAlone(0);
+        sendIndividually(0);
         return;
       }
       var unused =
           router
               .execute(new BatchRequest(writes, lowestSlot, bytes), remainingTime())
-              .thenAccept(this::answered);
+              .thenAccept(this::onResponse);
     }
 
-    private void sendAlone(int write) {
+    private void sendIndividually(int write) {
       var unused =
           router
               .execute(writes.get(write), remainingTime())
               .thenAccept(answers.get(write)::complete);
     }
 
-    private void answered(GroupAnswer answer) {
+    private void onResponse(GroupAnswer answer) {
       long tookNanos = router.now() - startNanos;
       @Nullable KvAnswer[] decided = new KvAnswer[writes.size()];
       try {
         for (int i = 0; i < decided.length; i++) {
           decided[i] = answerOf(i, answer, tookNanos < options.timeoutNanos());
           if (decided[i] == null) {
-            sendAlone(i);
+            sendIndividually(i);
           }
         }
         for (int i = 0; i < decided.length; i++) {
-          KvAnswer own = decided[i];
-          if (own != null) {
-            router.events.finished(writes.get(i).op(), own, tookNanos);
+          KvAnswer result = decided[i];
+          if (result != null) {
+            router.events.finished(writes.get(i).op(), result, tookNanos);
           }
         }
       } finally {
         // Completes in reverse order, so that a caller that waits in order is woken only once.
         for (int i = decided.length - 1; i >= 0; i--) {
-          KvAnswer own = decided[i];
-          if (own != null) {
-            answers.get(i).complete(own);
+          KvAnswer result = decided[i];
+          if (result != null) {
+            answers.get(i).complete(result);
           }
         }
       }

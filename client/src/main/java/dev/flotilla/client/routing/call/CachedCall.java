@@ -60,7 +60,7 @@ final class CachedCall extends Lookup {
    * Returns whether a read may use the cache. A lease read may not, because its caller wants to
    * wait only for the leader and not for a majority.
    */
-  static boolean suits(KvRequest.Read read, long timeoutNanos) {
+  static boolean isEligible(KvRequest.Read read, long timeoutNanos) {
     return read.message().hasGet()
         && read.consistency() == KvRequest.Consistency.LINEARIZABLE
         && !read.key().isEmpty()
@@ -68,16 +68,16 @@ final class CachedCall extends Lookup {
   }
 
   CompletableFuture<KvAnswer> start(ReadCaches caches) {
-    caches.onLoop(cache -> {
+    caches.runOnLoop(cache -> {
       if (!cache.read(this)) {
-        missed();
+        onFallback();
       }
     });
     return answer;
   }
 
   @Override
-  protected void found() {
+  protected void onFound() {
     deadline.cancel();
     if (answer.isDone()) {
       return;
@@ -111,14 +111,14 @@ final class CachedCall extends Lookup {
   }
 
   @Override
-  protected void missed() {
+  protected void onFallback() {
     deadline.cancel();
     if (answer.isDone()) {
       return;
     }
     var unused =
         router
-            .executeAtLeader(read, options.after(router.now() - startNanos))
+            .executeAtLeader(read, options.remainingAfter(router.now() - startNanos))
             .thenAccept(answer::complete);
   }
 }

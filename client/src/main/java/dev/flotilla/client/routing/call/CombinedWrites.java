@@ -1,11 +1,11 @@
 package dev.flotilla.client.routing.call;
 
 import dev.flotilla.client.routing.CallOptions;
-import dev.flotilla.client.routing.PartTimer;
-import dev.flotilla.client.routing.Persistence;
+import dev.flotilla.client.routing.LatencyPhase;
+import dev.flotilla.client.routing.PhaseTimer;
+import dev.flotilla.client.routing.RetryPolicy;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.RouterOptions;
-import dev.flotilla.client.routing.TimePart;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.request.KvRequest;
@@ -21,23 +21,23 @@ import java.util.stream.Stream;
 final class CombinedWrites {
   private record Pending(
       KvRequest.Write write,
-      PartTimer timer,
+      PhaseTimer timer,
       long startNanos,
       CompletableFuture<KvAnswer> answer) {}
 
   /** Reports a batch's waits and retries to the callers that have no answer yet. */
-  private record SharedTimer(List<Pending> writes) implements Persistence {
+  private record SharedTimer(List<Pending> writes) implements RetryPolicy {
     @Override
-    public void waited(TimePart part, int group, long fromNanos, long toNanos) {
-      unanswered().forEach(timer -> timer.waited(part, group, fromNanos, toNanos));
+    public void onWait(LatencyPhase phase, int group, long fromNanos, long toNanos) {
+      unanswered().forEach(timer -> timer.onWait(phase, group, fromNanos, toNanos));
     }
 
     @Override
-    public void beganAgain() {
-      unanswered().forEach(PartTimer::beganAgain);
+    public void onRetry() {
+      unanswered().forEach(PhaseTimer::onRetry);
     }
 
-    private Stream<PartTimer> unanswered() {
+    private Stream<PhaseTimer> unanswered() {
       return writes.stream().filter(each -> !each.answer.isDone()).map(Pending::timer);
     }
   }
@@ -67,7 +67,7 @@ final class CombinedWrites {
         && unanswered.get() < maxUnanswered;
   }
 
-  CompletableFuture<KvAnswer> add(KvRequest.Write write, PartTimer timer) {
+  CompletableFuture<KvAnswer> add(KvRequest.Write write, PhaseTimer timer) {
     CompletableFuture<KvAnswer> answer = new CompletableFuture<>();
     unanswered.incrementAndGet();
     var unused = answer.whenComplete((result, failure) -> unanswered.decrementAndGet());
@@ -86,7 +86,7 @@ final class CombinedWrites {
       for (int i = 0; i < writes.size(); i++) {
         var unused = answers.get(i).thenAccept(writes.get(i).answer::complete);
       }
-    } catch (RuntimeException bug) {
+    } catch (RuntimeException error) {
       // This may be another caller's thread, so throwing would leave these callers without an
       // answer.
       KvAnswer failed =
@@ -95,7 +95,7 @@ final class CombinedWrites {
               0,
               FailureCode.INTERNAL,
               KvAnswer.OutcomeCode.UNKNOWN,
-              "sending the write failed: " + bug);
+              "sending the write failed: " + error);
       writes.forEach(each -> each.answer.complete(failed));
     }
   }

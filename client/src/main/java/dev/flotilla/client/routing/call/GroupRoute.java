@@ -39,16 +39,16 @@ final class GroupRoute {
   final GroupMembership members;
   final ClientSession session;
   final GroupBreaker breaker;
-  final RetryPolicy retries;
-  final RetryPolicy largeRetries;
+  final RetryBudget retries;
+  final RetryBudget largeRetries;
   final Distance distance;
   final LeaderFinder finder;
   final NearReplica near;
-  final QuietPolls polls = new QuietPolls();
+  final IdlePollDetector polls = new IdlePollDetector();
   private final AtomicInteger inFlight = new AtomicInteger();
   private final AtomicLong inFlightBytes = new AtomicLong();
-  private final AtomicInteger staleTurn = new AtomicInteger();
-  private final AtomicReference<@Nullable Answered> lastStale = new AtomicReference<>();
+  private final AtomicInteger roundRobin = new AtomicInteger();
+  private final AtomicReference<@Nullable StaleRead> lastStale = new AtomicReference<>();
   private final int maxInFlight;
 
   GroupRoute(
@@ -65,9 +65,9 @@ final class GroupRoute {
     this.members = members;
     session = new ClientSession(environment.random(), SESSION_WINDOW);
     breaker = new GroupBreaker(name, environment.ticker());
-    retries = new RetryPolicy(options, environment);
+    retries = new RetryBudget(options, environment);
     largeRetries =
-        new RetryPolicy(options.withRetries(LARGE_ATTEMPTS, options.retryReserve()), environment);
+        new RetryBudget(options.withRetries(LARGE_ATTEMPTS, options.retryReserve()), environment);
     distance = new Distance(members::members, nodes);
     finder = new LeaderFinder(id, members, distance, leaders, nodes, environment, onUnreachable);
     near = new NearReplica(members, distance, nodes, finder, environment.ticker().nanoTime());
@@ -83,10 +83,10 @@ final class GroupRoute {
   }
 
   /** A replica, and the log index at which it has answered a stale read. */
-  private record Answered(int node, long index) {}
+  private record StaleRead(int node, long index) {}
 
-  void answeredStale(int node, long index) {
-    lastStale.set(new Answered(node, index));
+  void recordStaleRead(int node, long index) {
+    lastStale.set(new StaleRead(node, index));
   }
 
   /**
@@ -95,7 +95,7 @@ final class GroupRoute {
    * such read could hit the same lagging member.
    */
   int anyMember(long minIndex) {
-    Answered last = lastStale.get();
+    StaleRead last = lastStale.get();
     if (last != null
         && minIndex > 0
         && minIndex <= last.index()
@@ -104,23 +104,24 @@ final class GroupRoute {
       return last.node();
     }
     List<GroupView.Member> all = members.members();
-    return all.get(Math.floorMod(staleTurn.getAndIncrement(), all.size())).node();
+    return all.get(Math.floorMod(roundRobin.getAndIncrement(), all.size())).node();
   }
 
   record Refusal(FailureCode code, String message) {}
 
   /**
    * Counts a request as in flight and returns null, or returns why it is rejected. When an admitted
-   * request ends, either report to the breaker and call {@link #leave}, or call {@link #withdraw}.
+   * request ends, either report to the breaker and call {@link #release}, or call {@link
+   * #withdraw}.
    */
   @Nullable Refusal admit(int bytes) {
     int requests = inFlight.incrementAndGet();
     if (inFlightBytes.addAndGet(bytes) > MAX_IN_FLIGHT_BYTES || requests > maxInFlight) {
-      leave(bytes);
+      release(bytes);
       return new Refusal(FailureCode.OVERLOADED, "too many requests to the group are in flight");
     }
-    if (!breaker.permits()) {
-      leave(bytes);
+    if (!breaker.tryAcquire()) {
+      release(bytes);
       return new Refusal(
           FailureCode.NO_LEADER,
           "the group has not answered recently; its circuit breaker is open");
@@ -131,10 +132,10 @@ final class GroupRoute {
   /** Ends a request that says nothing about the group's health. */
   void withdraw(int bytes) {
     breaker.inconclusive();
-    leave(bytes);
+    release(bytes);
   }
 
-  void leave(int bytes) {
+  void release(int bytes) {
     inFlight.decrementAndGet();
     inFlightBytes.addAndGet(-bytes);
   }

@@ -21,13 +21,13 @@ import org.jspecify.annotations.Nullable;
 final class NearReplica {
   static final int NONE = 0;
 
-  private static final long SHUNNED_NANOS = TimeUnit.SECONDS.toNanos(5);
+  private static final long EXCLUSION_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   private final GroupMembership members;
   private final Distance distance;
   private final NodeConnections nodes;
   private final LeaderFinder finder;
-  private final Map<Integer, Long> shunnedUntilNanos = new ConcurrentHashMap<>();
+  private final Map<Integer, Long> excludedUntilNanos = new ConcurrentHashMap<>();
   private volatile long nextSearchNanos;
 
   NearReplica(
@@ -52,14 +52,14 @@ final class NearReplica {
     if (farthest == 0) {
       return NONE;
     }
-    long usual = leader == null ? farthest : nodes.to(leader.node()).roundTripNanos();
-    long limit = usual - RoundTrip.NEARER_NANOS;
+    long baseline = leader == null ? farthest : nodes.to(leader.node()).roundTripNanos();
+    long limit = baseline - RoundTrip.MIN_DIFFERENCE_NANOS;
     int nearest = NONE;
     for (GroupView.Member member : members.members()) {
       long nanos = nodes.to(member.node()).roundTripNanos();
       if (nanos == 0 && limit > 0) {
         measureAll(nowNanos);
-      } else if (nanos <= limit && member.voter() && !isShunned(member.node(), nowNanos)) {
+      } else if (nanos <= limit && member.voter() && !isExcluded(member.node(), nowNanos)) {
         // Learners are skipped, because they may lag and do not detect a lost leader.
         nearest = member.node();
         limit = nanos - 1;
@@ -81,13 +81,13 @@ final class NearReplica {
     return reply.getOutcome() == Outcome.OUTCOME_APPLIED && reply.hasLeader();
   }
 
-  void shun(int node, long nowNanos) {
-    shunnedUntilNanos.values().removeIf(until -> nowNanos - until >= 0);
-    shunnedUntilNanos.put(node, nowNanos + SHUNNED_NANOS);
+  void exclude(int node, long nowNanos) {
+    excludedUntilNanos.values().removeIf(until -> nowNanos - until >= 0);
+    excludedUntilNanos.put(node, nowNanos + EXCLUSION_NANOS);
   }
 
-  private boolean isShunned(int node, long nowNanos) {
-    Long until = shunnedUntilNanos.get(node);
+  private boolean isExcluded(int node, long nowNanos) {
+    Long until = excludedUntilNanos.get(node);
     return until != null && nowNanos - until < 0;
   }
 }

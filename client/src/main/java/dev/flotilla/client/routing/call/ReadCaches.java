@@ -11,5 +11,5 @@ public interface ReadCaches {
   /**
    * Runs the task on one of the event loops, with that loop's cache. May be called by any thread.
    */
-  void onLoop(Consumer<RollCalls> task);
+  void runOnLoop(Consumer<RollCalls> task);
 }

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.CallOptions.CallerIdentity;
 import dev.flotilla.client.routing.GroupView.Leader;
 import dev.flotilla.client.routing.NodeConnections.NodeChannel;
-import dev.flotilla.client.routing.Persistence;
+import dev.flotilla.client.routing.RetryPolicy;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.request.GroupAnswer;
 import dev.flotilla.client.routing.request.GroupRequest;
@@ -29,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  * sequence number, so the request is applied as soon as one attempt is. It is unknown when some
  * attempt is unknown and none is applied; a later "not applied" covers only its own attempt. Reads
  * are never unknown. This holds across a slot migration, because the same bytes are resent and the
- * slot's deduplication sessions migrate too. {@link Waiting} decides what happens between attempts.
+ * slot's deduplication sessions migrate too. {@link RetryState} decides what happens between
+ * attempts.
  *
  * <p>Each event (reply, timer, leader found) belongs to a numbered step. The first event to end a
  * step continues the request; others of that step are ignored. The monitor guards the fields and is
@@ -48,7 +49,7 @@ final class RouteCall<A extends GroupAnswer> {
   private final long ownSeq;
   private final long startNanos;
   private final long deadlineNanos;
-  private final Persistence persistence;
+  private final RetryPolicy retryPolicy;
   private final CompletableFuture<A> answer = new CompletableFuture<>();
 
   /** The group that admitted the request. Written under the monitor, never after completion. */
@@ -64,7 +65,7 @@ final class RouteCall<A extends GroupAnswer> {
   private boolean maybeApplied;
   private @Nullable Leader target;
   private long lastTerm = -1;
-  private volatile Waiting waiting = Waiting.NOT_YET;
+  private volatile RetryState waiting = RetryState.INITIAL;
   private RouterEnvironment.@Nullable Cancellable timer;
 
   /** Creates a call. A query has no identity; {@code own} is true if the router issued it. */
@@ -75,8 +76,8 @@ final class RouteCall<A extends GroupAnswer> {
       @Nullable CallerIdentity identity,
       boolean own,
       long timeoutNanos,
-      Persistence persistence) {
-    this.persistence = persistence;
+      RetryPolicy retryPolicy) {
+    this.retryPolicy = retryPolicy;
     this.router = router;
     this.group = group;
     this.request = request;
@@ -90,12 +91,12 @@ final class RouteCall<A extends GroupAnswer> {
   /** Starts the call. The future completes normally, by the deadline or shortly after. */
   CompletableFuture<A> start() {
     retries().deposit();
-    armTimer(Waiting.untilCheckNanos(request.op(), false, group.distance.nanos(startNanos)));
+    armTimer(RetryState.checkDelay(request.op(), false, group.distance.nanos(startNanos)));
     proceed(0, true);
     return answer;
   }
 
-  private RetryPolicy retries() {
+  private RetryBudget retries() {
     return request.largeAnswer() ? group.largeRetries : group.retries;
   }
 
@@ -128,7 +129,7 @@ final class RouteCall<A extends GroupAnswer> {
       if (current) {
         group = to;
         lastTerm = -1;
-        waiting = waiting.atAnotherGroup();
+        waiting = waiting.resetAttempts();
       }
     }
     (current ? from : to).withdraw(request.bytes());
@@ -139,9 +140,9 @@ final class RouteCall<A extends GroupAnswer> {
 
   private void proceed(int atStep, boolean first) {
     if (!first) {
-      persistence.waited(waiting.reasonAtDeadline().awaited(), group.id, startNanos, router.now());
+      retryPolicy.onWait(waiting.reasonAtDeadline().phase(), group.id, startNanos, router.now());
     }
-    if (!first && !persistence.mayRepeat(isInDoubt())) {
+    if (!first && !retryPolicy.mayRetry(isInDoubt())) {
       fail(atStep, FailureCode.OVERLOADED, "its caller has stopped waiting");
       return;
     }
@@ -214,7 +215,7 @@ final class RouteCall<A extends GroupAnswer> {
       lastTerm = leader.term();
     }
     if (sent > 1) {
-      persistence.beganAgain();
+      retryPolicy.onRetry();
     }
     int timeoutMillis = (int) Math.max(1, TimeUnit.NANOSECONDS.toMillis(leftNanos));
     NodeChannel channel =
@@ -231,7 +232,7 @@ final class RouteCall<A extends GroupAnswer> {
   }
 
   private void onReply(int sent, GroupRoute group, Leader from, Reply reply) {
-    if (beganNear && sent == 1 && !NearReplica.isCurrent(reply) && leavesNear(group, from)) {
+    if (beganNear && sent == 1 && !NearReplica.isCurrent(reply) && tryLeader(group, from)) {
       return;
     }
     switch (reply.getOutcome()) {
@@ -242,9 +243,9 @@ final class RouteCall<A extends GroupAnswer> {
   }
 
   /** Excludes the near replica and retries at the leader, if another node is known to lead. */
-  private boolean leavesNear(GroupRoute group, Leader near) {
+  private boolean tryLeader(GroupRoute group, Leader near) {
     Leader leader = router.leaders.get(group.id);
-    group.near.shun(near.node(), router.now());
+    group.near.exclude(near.node(), router.now());
     if (leader == null || leader.node() == near.node()) {
       return false;
     }
@@ -254,25 +255,25 @@ final class RouteCall<A extends GroupAnswer> {
 
   private void onApplied(int sent, GroupRoute group, Leader from, Reply reply) {
     if (isStaleRead()) {
-      group.answeredStale(from.node(), reply.getIndex());
+      group.recordStaleRead(from.node(), reply.getIndex());
       pollEnded(reply.getIndex());
     } else if (reply.getTerm() > from.term()) {
       router.leaders.learn(group.id, new Leader(from.node(), reply.getTerm()));
     }
-    A result = request.answerIn(group.id, reply);
-    RetryReason toWait = Waiting.reasonIn(result);
+    A result = request.decodeOrFail(group.id, reply);
+    RetryReason toWait = RetryState.reasonIn(result);
     if (toWait == RetryReason.WRONG_SHARD) {
       router.events.redirected(group.id);
     }
     if (toWait == RetryReason.KEY_LOCKED) {
-      body = request.afterLock(body, reply);
+      body = request.encodeAfterLock(body, reply);
     }
     if (toWait != null) {
       awaitHandover(sent, toWait);
     } else if (certainlyExpiredUnapplied(result)) {
       fail(sent, FailureCode.OVERLOADED, "too many newer commands overtook this one");
     } else {
-      answer(result);
+      complete(result);
     }
   }
 
@@ -329,32 +330,32 @@ final class RouteCall<A extends GroupAnswer> {
 
   /** Retries until a lock, slot migration or leader transfer ends, or until the deadline. */
   private void awaitHandover(int sent, RetryReason reason) {
-    int now;
+    int next;
     boolean waits;
     synchronized (this) {
       if (done || step != sent) {
         return;
       }
-      now = beginWait(waiting.forHandover(reason));
+      next = beginWait(waiting.forHandover(reason));
       waits = maybeApplied || request.waitsForMove() || !waiting.isForKey();
       lastTerm = -1;
     }
     if (!waits) {
-      fail(now, reason.code(), reason.message());
+      fail(next, reason.code(), reason.message());
       return;
     }
     router.events.retried(group.id, reason);
     if (hasMoved()) {
-      proceed(now, false);
+      proceed(next, false);
     } else {
-      Waiting.pause(router, group, startNanos, deadlineNanos, () -> proceed(now, false));
+      RetryState.pause(router, group, startNanos, deadlineNanos, () -> proceed(next, false));
     }
   }
 
   /** Retries after a failed attempt, which may still take effect if {@code unknown} is true. */
   private void retry(int sent, boolean unknown, RetryReason reason, String detail) {
-    Waiting wait;
-    int now;
+    RetryState wait;
+    int next;
     long termTried;
     synchronized (this) {
       if (done || step != sent) {
@@ -362,21 +363,21 @@ final class RouteCall<A extends GroupAnswer> {
         return;
       }
       wait = waiting.afterFault(reason, detail, retries());
-      now = beginWait(wait);
+      next = beginWait(wait);
       maybeApplied |= unknown && request.command();
       termTried = lastTerm;
     }
     if (hasMoved()) {
       router.events.retried(group.id, reason);
-      proceed(now, false);
+      proceed(next, false);
     } else if (!wait.backOff(
-        router, group.id, termTried, !isStaleRead(), () -> proceed(now, false))) {
-      giveUp(now);
+        router, group.id, termTried, !isStaleRead(), () -> proceed(next, false))) {
+      giveUp(next);
     }
   }
 
   /** Ends the attempt, and returns the step of the wait. */
-  private synchronized int beginWait(Waiting wait) {
+  private synchronized int beginWait(RetryState wait) {
     waiting = wait;
     inFlight = false;
     target = null;
@@ -414,12 +415,12 @@ final class RouteCall<A extends GroupAnswer> {
     }
     boolean suspicious = asked != null && asked.term() > 0;
     // Armed first, so that the deadline holds even if the search for a leader fails.
-    armTimer(Waiting.untilCheckNanos(request.op(), suspicious, group.distance.nanos(router.now())));
+    armTimer(RetryState.checkDelay(request.op(), suspicious, group.distance.nanos(router.now())));
     if (asked != null && hasMoved()) {
       // The group may be gone, and then no leader of a newer term would ever end this attempt.
       retry(suspected, true, RetryReason.WRONG_SHARD, "");
     } else if (asked != null && beganNear && suspected == 1) {
-      group.near.shun(asked.node(), router.now());
+      group.near.exclude(asked.node(), router.now());
       retry(suspected, false, RetryReason.NODE_LOST, "the nearest replica does not answer");
     } else if (suspicious) {
       // The leader may be frozen, or partitioned from its group but not from this client. The
@@ -445,7 +446,7 @@ final class RouteCall<A extends GroupAnswer> {
 
   private void pollEnded(long index) {
     if (request.op() == Op.MVCC_WATCH
-        && group.polls.ended(index, router.now())
+        && group.polls.onPollEnded(index, router.now())
         && router.leaders.get(group.id) != null) {
       group.finder.find(() -> {});
     }
@@ -453,7 +454,7 @@ final class RouteCall<A extends GroupAnswer> {
 
   // ---- completing ----
 
-  private void answer(A result) {
+  private void complete(A result) {
     if (!end()) {
       return;
     }
@@ -464,7 +465,7 @@ final class RouteCall<A extends GroupAnswer> {
       group.breaker.succeeded(took);
     }
     // The request has ended, so no further attempt can change maybeApplied.
-    deliver(maybeApplied ? request.afterDoubt(result) : result, took);
+    deliver(maybeApplied ? request.markInDoubt(result) : result, took);
   }
 
   /** Fails the request. The outcome is unknown if an earlier attempt may have been applied. */
@@ -480,7 +481,7 @@ final class RouteCall<A extends GroupAnswer> {
 
   /** Handles the exhaustion of the attempt limit or the retry budget. */
   private void giveUp(int atStep) {
-    Waiting wait;
+    RetryState wait;
     synchronized (this) {
       if (done || step != atStep) {
         return;
@@ -509,7 +510,7 @@ final class RouteCall<A extends GroupAnswer> {
     if (unanswered) {
       finish(FailureCode.TIMEOUT, "the group gave no answer in time");
     } else {
-      persistence.waited(last.awaited(), group.id, startNanos, router.now());
+      retryPolicy.onWait(last.phase(), group.id, startNanos, router.now());
       finish(last.code(), last.message());
     }
   }
@@ -576,7 +577,7 @@ final class RouteCall<A extends GroupAnswer> {
       if (session != null) {
         session.end(ownSeq);
       }
-      group.leave(request.bytes());
+      group.release(request.bytes());
       answer.complete(result);
     }
   }

@@ -44,24 +44,24 @@ final class RouteTable implements LiveLayout {
   /**
    * Creates a table.
    *
-   * @param first the initial layout, whose addresses take precedence over those reported later
+   * @param initial the initial layout, whose addresses take precedence over those reported later
    */
   RouteTable(
-      Layout first,
+      Layout initial,
       NodeConnections nodes,
       BiFunction<GroupView, GroupMembership, GroupRoute> newRoute) {
     this.nodes = nodes;
     this.newRoute = newRoute;
-    requireKnownGroups(first.slots(), first.groups().stream().map(GroupView::id).toList());
+    requireKnownGroups(initial.slots(), initial.groups().stream().map(GroupView::id).toList());
     SortedMap<Integer, GroupRoute> routes = new TreeMap<>();
-    for (GroupView group : first.groups()) {
+    for (GroupView group : initial.groups()) {
       routes.put(
           group.id(),
           newRoute.apply(group, new GroupMembership(group.members(), this::membersChanged)));
       group.members().forEach(member -> putIfAbsent(configuredAddresses, member));
     }
-    state = new State(first, Map.of());
-    publish(first, routes);
+    state = new State(initial, Map.of());
+    publish(initial, routes);
   }
 
   private static void requireKnownGroups(SlotTable table, Collection<Integer> known) {
@@ -94,13 +94,13 @@ final class RouteTable implements LiveLayout {
    * Returns the route of the group that serves the request now, or null if there is no such group.
    */
   @Nullable GroupRoute route(GroupRequest<?> request) {
-    State now = state;
-    return now.routes.get(request.group(now.layout.slots()));
+    State current = state;
+    return current.routes.get(request.group(current.layout.slots()));
   }
 
   GroupRoute ownerOf(int slot) {
-    State now = state;
-    return Objects.requireNonNull(now.routes.get(now.layout.slots().groupOf(slot)));
+    State current = state;
+    return Objects.requireNonNull(current.routes.get(current.layout.slots().groupOf(slot)));
   }
 
   /** Adopts a layout unless its epoch (the slot table's version) is older. */
@@ -147,7 +147,7 @@ final class RouteTable implements LiveLayout {
   /**
    * Replaces the configured addresses by those of a layout, and adopts it if its epoch is newer.
    */
-  synchronized void rediscovered(Layout found) {
+  synchronized void onRediscovered(Layout found) {
     for (GroupView group : found.groups()) {
       group.members().forEach(member -> configuredAddresses.put(member.node(), member.address()));
       GroupRoute route = route(group.id());
@@ -175,8 +175,12 @@ final class RouteTable implements LiveLayout {
     Map<Integer, String> addresses = new TreeMap<>();
     List<GroupView> groups = new ArrayList<>();
     for (GroupRoute route : routes.values()) {
-      route.members.allKnown().forEach(member -> putIfAbsent(addresses, asConfigured(member)));
-      List<Member> members = route.members.members().stream().map(this::asConfigured).toList();
+      route
+          .members
+          .allKnown()
+          .forEach(member -> putIfAbsent(addresses, withConfiguredAddress(member)));
+      List<Member> members =
+          route.members.members().stream().map(this::withConfiguredAddress).toList();
       int slots = layout.slots().slotCount(route.id);
       groups.add(new GroupView(route.id, route.name, route.kind, null, 0, slots, members));
     }
@@ -191,7 +195,7 @@ final class RouteTable implements LiveLayout {
     }
   }
 
-  private Member asConfigured(Member member) {
+  private Member withConfiguredAddress(Member member) {
     String address = configuredAddresses.getOrDefault(member.node(), member.address());
     return new Member(member.node(), address, member.voter());
   }

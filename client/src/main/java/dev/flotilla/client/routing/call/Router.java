@@ -8,7 +8,7 @@ import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.client.routing.Layout;
 import dev.flotilla.client.routing.LiveLayout;
 import dev.flotilla.client.routing.NodeConnections;
-import dev.flotilla.client.routing.PartTimer;
+import dev.flotilla.client.routing.PhaseTimer;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.RouterOptions;
 import dev.flotilla.client.routing.leader.Distance;
@@ -60,21 +60,21 @@ public final class Router implements KvService, MvccService, LiveLayout {
   private final TxnService transactions;
   private final CombinedWrites combined;
   private volatile Runnable onUnreachable = () -> {};
-  private volatile String explanation = "";
+  private volatile String failureCause = "";
   private volatile LevelSource levels = LevelSource.NONE;
   private volatile @Nullable ReadCaches caches;
 
   /**
    * Creates a router.
    *
-   * @param first the initial layout, whose addresses take precedence over those that the cluster
+   * @param initial the initial layout, whose addresses take precedence over those that the cluster
    *     reports later
    * @param coordinator creates the transaction coordinator, normally {@code Coordinator::new}
    * @throws IllegalArgumentException when the table assigns slots to a group that is not in the
    *     layout
    */
   public Router(
-      Layout first,
+      Layout initial,
       NodeConnections nodes,
       RouterEnvironment environment,
       RouterOptions options,
@@ -87,7 +87,7 @@ public final class Router implements KvService, MvccService, LiveLayout {
     this.defaultTimeoutNanos = options.defaultTimeout().toNanos();
     this.table =
         new RouteTable(
-            first,
+            initial,
             nodes,
             (group, members) ->
                 new GroupRoute(
@@ -101,12 +101,12 @@ public final class Router implements KvService, MvccService, LiveLayout {
 
   /** Creates a router that rejects transactions. */
   public Router(
-      Layout first,
+      Layout initial,
       NodeConnections nodes,
       RouterEnvironment environment,
       RouterOptions options,
       RouterEvents events) {
-    this(first, nodes, environment, options, events, unused -> TxnService.NONE);
+    this(initial, nodes, environment, options, events, unused -> TxnService.NONE);
   }
 
   /** Creates a router that rejects transactions, and whose layout has no cluster id. */
@@ -132,7 +132,7 @@ public final class Router implements KvService, MvccService, LiveLayout {
     if (cached != null
         && request instanceof KvRequest.Read read
         && layout().level() >= Levels.V0_5
-        && CachedCall.suits(read, timeoutNanos(call))) {
+        && CachedCall.isEligible(read, timeoutNanos(call))) {
       return new CachedCall(this, read, withTimeout(call)).start(cached);
     }
     return executeAtLeader(request, call);
@@ -154,11 +154,11 @@ public final class Router implements KvService, MvccService, LiveLayout {
   }
 
   CompletableFuture<KvAnswer> executeAtLeader(KvRequest request, CallOptions call) {
-    SlotRequest toSlot = new SlotRequest(request);
-    GroupRoute route = table.route(toSlot);
+    SlotRequest slotRequest = new SlotRequest(request);
+    GroupRoute route = table.route(slotRequest);
     return request instanceof KvRequest.Probe && route != null && route.kind == GroupKind.MVCC
         ? probeKeyspace(route, call)
-        : execute(route, toSlot, call);
+        : execute(route, slotRequest, call);
   }
 
   /**
@@ -167,31 +167,34 @@ public final class Router implements KvService, MvccService, LiveLayout {
    */
   private CompletableFuture<KvAnswer> executeAtFreshLevel(
       KvRequest request, CallOptions call, long deadlineNanos) {
-    CompletableFuture<Void> asked = refreshLevel().copy();
-    if (!asked.isDone()) {
+    CompletableFuture<Void> refreshed = refreshLevel().copy();
+    if (!refreshed.isDone()) {
       RouterEnvironment.Cancellable limit =
-          timer.after(Math.max(0, deadlineNanos - now()), () -> asked.complete(null));
-      var unused = asked.thenRun(limit::cancel);
+          timer.after(Math.max(0, deadlineNanos - now()), () -> refreshed.complete(null));
+      var unused = refreshed.thenRun(limit::cancel);
     }
-    return asked.thenCompose(unused -> {
+    return refreshed.thenCompose(unused -> {
       long leftNanos = deadlineNanos - now();
       boolean isKnown = knowsLevel();
       if (LevelCheck.allows(layout(), request)) {
         return execute(
-            request, new CallOptions(Math.max(1, leftNanos), call.identity(), call.persistence()));
+            request, new CallOptions(Math.max(1, leftNanos), call.identity(), call.retryPolicy()));
       }
       if (!isKnown && leftNanos > 0) {
         return executeAtFreshLevel(request, call, deadlineNanos);
       }
-      String why = isKnown ? LevelCheck.refusal(layout(), request) : LevelCheck.UNKNOWN;
-      KvAnswer.Failed refusal = KvAnswer.Failed.notApplied(0, 0, FailureCode.UNAVAILABLE, why);
+      String reason =
+          isKnown
+              ? LevelCheck.rejectionMessage(layout(), request)
+              : LevelCheck.UNKNOWN_LEVEL_MESSAGE;
+      KvAnswer.Failed refusal = KvAnswer.Failed.notApplied(0, 0, FailureCode.UNAVAILABLE, reason);
       events.refused(request.op(), refusal);
       return CompletableFuture.completedFuture(refusal);
     });
   }
 
   /** Sets the source that is consulted before a request is rejected for its feature level. */
-  public void askForLevel(LevelSource source) {
+  public void setLevelSource(LevelSource source) {
     levels = source;
   }
 
@@ -218,10 +221,10 @@ public final class Router implements KvService, MvccService, LiveLayout {
   }
 
   @Override
-  public CompletableFuture<KvAnswer> executeCombined(KvRequest.Write write, PartTimer parts) {
+  public CompletableFuture<KvAnswer> executeCombined(KvRequest.Write write, PhaseTimer phaseTimer) {
     return combined.accepts(write) && combinesWrites(CallOptions.DEFAULT)
-        ? combined.add(write, parts)
-        : KvService.super.executeCombined(write, parts);
+        ? combined.add(write, phaseTimer)
+        : KvService.super.executeCombined(write, phaseTimer);
   }
 
   @Override
@@ -270,20 +273,20 @@ public final class Router implements KvService, MvccService, LiveLayout {
   private <A extends GroupAnswer> CompletableFuture<A> execute(
       @Nullable GroupRoute route, GroupRequest<A> request, CallOptions call) {
     if (route == null) {
-      return refused(request, 0, FailureCode.BAD_REQUEST, "there is no such group");
+      return reject(request, 0, FailureCode.BAD_REQUEST, "there is no such group");
     }
     GroupRoute.Refusal refusal = route.admit(request.bytes());
     if (refusal != null) {
-      return refused(
+      return reject(
           request, route.id, refusal.code(), withCause(route, refusal.code(), refusal.message()));
     }
     CallerIdentity identity = call.identity();
-    boolean own = request.needsNumber() && identity == null;
-    if (own) {
+    boolean routerAssigned = request.needsSequenceNumber() && identity == null;
+    if (routerAssigned) {
       identity = route.session.begin();
       if (identity == null) {
         route.withdraw(request.bytes());
-        return refused(
+        return reject(
             request,
             route.id,
             FailureCode.OVERLOADED,
@@ -291,12 +294,12 @@ public final class Router implements KvService, MvccService, LiveLayout {
       }
     }
     return new RouteCall<>(
-            this, route, request, identity, own, timeoutNanos(call), call.persistence())
+            this, route, request, identity, routerAssigned, timeoutNanos(call), call.retryPolicy())
         .start();
   }
 
   private CallOptions withTimeout(CallOptions call) {
-    return new CallOptions(timeoutNanos(call), call.identity(), call.persistence());
+    return new CallOptions(timeoutNanos(call), call.identity(), call.retryPolicy());
   }
 
   private long timeoutNanos(CallOptions call) {
@@ -305,7 +308,7 @@ public final class Router implements KvService, MvccService, LiveLayout {
         : defaultTimeoutNanos;
   }
 
-  private <A extends GroupAnswer> CompletableFuture<A> refused(
+  private <A extends GroupAnswer> CompletableFuture<A> reject(
       GroupRequest<A> request, int group, FailureCode code, String message) {
     KvAnswer.Failed answer = KvAnswer.Failed.notApplied(group, leaders.term(group), code, message);
     events.refused(request.op(), answer);
@@ -350,14 +353,14 @@ public final class Router implements KvService, MvccService, LiveLayout {
   /**
    * Replaces the configured addresses by those of a layout, and adopts it if its epoch is newer.
    */
-  public void rediscovered(Layout layout) {
-    table.rediscovered(layout);
+  public void onRediscovered(Layout layout) {
+    table.onRediscovered(layout);
   }
 
   /**
    * Sets an action that runs repeatedly while some group is unreachable. The action must not block.
    */
-  public void whileUnreachable(Runnable action) {
+  public void setUnreachableAction(Runnable action) {
     onUnreachable = action;
   }
 
@@ -366,8 +369,8 @@ public final class Router implements KvService, MvccService, LiveLayout {
   }
 
   /** Sets the cause that is appended to "no leader" errors. An empty string clears it. */
-  public void explainFailures(String cause) {
-    explanation = cause;
+  public void setFailureCause(String cause) {
+    failureCause = cause;
   }
 
   /**
@@ -375,7 +378,7 @@ public final class Router implements KvService, MvccService, LiveLayout {
    * same way.
    */
   String withCause(GroupRoute route, FailureCode code, String message) {
-    String cause = explanation.isEmpty() ? route.finder.trouble() : explanation;
+    String cause = failureCause.isEmpty() ? route.finder.failureCause() : failureCause;
     return code != FailureCode.NO_LEADER || cause.isEmpty() || message.contains(cause)
         ? message
         : message + ": " + cause;

@@ -2,7 +2,7 @@ package dev.flotilla.client.routing.call;
 
 import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.CallOptions;
-import dev.flotilla.client.routing.Persistence;
+import dev.flotilla.client.routing.RetryPolicy;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.request.GroupAnswer;
 import dev.flotilla.client.routing.request.StepRequest;
@@ -29,13 +29,13 @@ public final class StepRouter {
 
   /** Sends a step and retries it until the deadline, which is on the clock of {@link #now}. */
   public CompletableFuture<GroupAnswer> execute(StepRequest step, long deadlineNanos) {
-    return execute(step, deadlineNanos, Persistence.UNTIL_DEADLINE);
+    return execute(step, deadlineNanos, RetryPolicy.UNTIL_DEADLINE);
   }
 
   public CompletableFuture<GroupAnswer> execute(
-      StepRequest step, long deadlineNanos, Persistence persistence) {
+      StepRequest step, long deadlineNanos, RetryPolicy retryPolicy) {
     return router.execute(
-        step, new CallOptions(Math.max(1, deadlineNanos - now()), null, persistence));
+        step, new CallOptions(Math.max(1, deadlineNanos - now()), null, retryPolicy));
   }
 
   public SlotTable slots() {

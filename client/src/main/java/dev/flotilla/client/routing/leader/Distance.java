@@ -15,13 +15,13 @@ import org.jspecify.annotations.Nullable;
  * request.
  */
 public final class Distance {
-  private static final long KEPT_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long CACHE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  private record Known(long nanos, long atNanos) {}
+  private record Estimate(long nanos, long atNanos) {}
 
   private final Supplier<List<GroupView.Member>> members;
   private final NodeConnections nodes;
-  private volatile @Nullable Known known;
+  private volatile @Nullable Estimate cached;
 
   public Distance(Supplier<List<GroupView.Member>> members, NodeConnections nodes) {
     this.members = members;
@@ -29,15 +29,15 @@ public final class Distance {
   }
 
   public long nanos(long nowNanos) {
-    Known last = known;
-    if (last != null && nowNanos - last.atNanos < KEPT_NANOS) {
+    Estimate last = cached;
+    if (last != null && nowNanos - last.atNanos < CACHE_NANOS) {
       return last.nanos;
     }
     long farthest = 0;
     for (GroupView.Member member : members.get()) {
       farthest = Math.max(farthest, RoundTrip.distance(nodes.to(member.node()).roundTripNanos()));
     }
-    known = new Known(farthest, nowNanos);
+    cached = new Estimate(farthest, nowNanos);
     return farthest;
   }
 }

@@ -59,17 +59,17 @@ public final class GroupBreaker {
    * Returns whether a request may be sent. If so, call exactly one of {@link #succeeded}, {@link
    * #failed} and {@link #inconclusive} afterwards.
    */
-  public boolean permits() {
+  public boolean tryAcquire() {
     if (breaker.tryAcquirePermission()) {
       if (breaker.getState() == CircuitBreaker.State.HALF_OPEN) {
         lastProbeNanos.set(ticker.nanoTime());
       }
       return true;
     }
-    return breaker.getState() == CircuitBreaker.State.HALF_OPEN && permitsOneMoreProbe();
+    return breaker.getState() == CircuitBreaker.State.HALF_OPEN && tryAcquireExtraProbe();
   }
 
-  private boolean permitsOneMoreProbe() {
+  private boolean tryAcquireExtraProbe() {
     long now = ticker.nanoTime();
     long last = lastProbeNanos.get();
     if (now - last < OPEN_TIME.toNanos() || !lastProbeNanos.compareAndSet(last, now)) {

@@ -56,8 +56,8 @@ public final class GroupMembership {
    * Creates the membership of a group that was added after the configuration was read. Later
    * reports may change its addresses.
    */
-  public static GroupMembership reported(List<Member> first, Runnable onChange) {
-    GroupMembership membership = new GroupMembership(first, onChange);
+  public static GroupMembership reported(List<Member> initial, Runnable onChange) {
+    GroupMembership membership = new GroupMembership(initial, onChange);
     membership.configured = List.of();
     return membership;
   }
@@ -68,22 +68,22 @@ public final class GroupMembership {
    */
   public synchronized void reconfigure(List<Member> members) {
     configured = List.copyOf(members);
-    State now = state;
+    State current = state;
     List<Member> moved =
-        now.members.stream()
+        current.members.stream()
             .map(old -> new Member(old.node(), addressOf(old.node(), old.address()), old.voter()))
             .toList();
-    state = new State(moved, now.term, now.index, now.hintedLeader);
+    state = new State(moved, current.term, current.index, current.hintedLeader);
   }
 
   /** Returns the members and the hinted leader, ascending by id. */
   public List<Member> members() {
-    State now = state;
-    if (now.hintedLeader == null) {
-      return now.members;
+    State current = state;
+    if (current.hintedLeader == null) {
+      return current.members;
     }
-    List<Member> all = new ArrayList<>(now.members);
-    all.add(now.hintedLeader);
+    List<Member> all = new ArrayList<>(current.members);
+    all.add(current.hintedLeader);
     all.sort(Comparator.comparingInt(Member::node));
     return all;
   }
@@ -101,42 +101,42 @@ public final class GroupMembership {
 
   /** Returns whether requests for the group may be sent to the node. */
   public boolean has(int node) {
-    State now = state;
-    for (Member member : now.members) {
+    State current = state;
+    for (Member member : current.members) {
       if (member.node() == node) {
         return true;
       }
     }
-    return now.hintedLeader != null && now.hintedLeader.node() == node;
+    return current.hintedLeader != null && current.hintedLeader.node() == node;
   }
 
   /** Adopts a membership unless it is older. An equal version may carry new addresses. */
   public void learn(Members reported) {
     synchronized (this) {
-      State now = state;
-      if (isOlder(reported, now)) {
+      State current = state;
+      if (isOlder(reported, current)) {
         return;
       }
       List<Member> members = members(reported);
       boolean known =
-          reported.getTerm() == now.term
-              && reported.getIndex() == now.index
-              && members.equals(now.members);
+          reported.getTerm() == current.term
+              && reported.getIndex() == current.index
+              && members.equals(current.members);
       if (members.isEmpty() || known) {
         return;
       }
       // Drops the hinted leader: it is a member now, or the hint was wrong.
       state = new State(members, reported.getTerm(), reported.getIndex(), null);
-      if (members.equals(now.members) && now.hintedLeader == null) {
+      if (members.equals(current.members) && current.hintedLeader == null) {
         return;
       }
     }
     onChange.run();
   }
 
-  private static boolean isOlder(Members reported, State now) {
-    return reported.getTerm() < now.term
-        || (reported.getTerm() == now.term && reported.getIndex() < now.index);
+  private static boolean isOlder(Members reported, State current) {
+    return reported.getTerm() < current.term
+        || (reported.getTerm() == current.term && reported.getIndex() < current.index);
   }
 
   /**
@@ -158,9 +158,9 @@ public final class GroupMembership {
   }
 
   private String addressOf(int node, String reported) {
-    String kept = addressIn(configured, node);
-    if (!kept.isEmpty()) {
-      return kept;
+    String configuredAddress = addressIn(configured, node);
+    if (!configuredAddress.isEmpty()) {
+      return configuredAddress;
     }
     return isAddress(reported) ? reported : addressIn(members(), node);
   }
@@ -184,14 +184,15 @@ public final class GroupMembership {
    *
    * @param address empty when unknown
    */
-  public void admit(int node, String address) {
+  public void addHintedLeader(int node, String address) {
     synchronized (this) {
-      State now = state;
-      String where = addressOf(node, address);
-      if (has(node) || node < 1 || where.isEmpty()) {
+      State current = state;
+      String resolved = addressOf(node, address);
+      if (has(node) || node < 1 || resolved.isEmpty()) {
         return;
       }
-      state = new State(now.members, now.term, now.index, new Member(node, where, true));
+      state =
+          new State(current.members, current.term, current.index, new Member(node, resolved, true));
     }
     onChange.run();
   }

@@ -82,7 +82,7 @@ public final class LeaderCache {
     LeaderHint hint = reply.getLeader();
     long known = term(group);
     if (hint.getTerm() >= known) {
-      members.admit(hint.getNode(), hint.getAddress());
+      members.addHintedLeader(hint.getNode(), hint.getAddress());
     }
     return hint.getTerm() > known
         && members.has(hint.getNode())

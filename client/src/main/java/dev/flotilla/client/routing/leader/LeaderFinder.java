@@ -56,9 +56,9 @@ public final class LeaderFinder {
   private final Runnable onUnreachable;
 
   /** Why the last round found no leader, or empty for an ordinary cause such as an election. */
-  private volatile String trouble = "";
+  private volatile String failureCause = "";
 
-  private volatile boolean wentBack;
+  private volatile boolean termRegressed;
 
   // Guarded by this.
   private @Nullable Round round;
@@ -99,7 +99,7 @@ public final class LeaderFinder {
       newRound = new Round();
       newRound.waiting.add(onEnd);
       round = newRound;
-      delayNanos = Math.max(0, lastStartNanos + pause() - environment.ticker().nanoTime());
+      delayNanos = Math.max(0, lastStartNanos + pauseNanos() - environment.ticker().nanoTime());
     }
     if (delayNanos == 0) {
       newRound.start();
@@ -108,15 +108,15 @@ public final class LeaderFinder {
     }
   }
 
-  public String trouble() {
-    return trouble;
+  public String failureCause() {
+    return failureCause;
   }
 
   /**
    * Returns the pause between rounds, with jitter so that balancers that lost the same leader do
    * not query in lockstep.
    */
-  private long pause() {
+  private long pauseNanos() {
     long full = Math.min(MAX_SPACING_NANOS, MIN_SPACING_NANOS << Math.min(failedRounds, 8));
     return full / 2 + environment.random().nextLong(full / 2 + 1);
   }
@@ -157,22 +157,22 @@ public final class LeaderFinder {
         if (reply.getTerm() < termAtStart) {
           // No quorum confirms an old leader after a newer one was elected, so the cluster must
           // have been recreated or restored.
-          trouble =
+          failureCause =
               ("its term went back from %d to %d, so the cluster was created anew or restored from"
                       + " a copy; connect again, or restart the balancer")
                   .formatted(termAtStart, reply.getTerm());
-          wentBack = true;
+          termRegressed = true;
           end(false);
           return;
         }
-        trouble = "";
-        wentBack = false;
+        failureCause = "";
+        termRegressed = false;
         Leader leader = new Leader(member.node(), reply.getTerm());
         // The leader may be missing in the known membership.
-        members.admit(member.node(), member.address());
+        members.addHintedLeader(member.node(), member.address());
         leaders.learn(group, leader);
         if (leader.equals(leaders.get(group))) {
-          found();
+          onLeaderFound();
           return;
         }
       } else {
@@ -184,8 +184,8 @@ public final class LeaderFinder {
       synchronized (LeaderFinder.this) {
         last = --unanswered == 0;
         anyReached |= reply.getError() != ErrorCode.ERROR_CODE_UNAVAILABLE;
-        if (last && !wentBack) {
-          trouble = anyReached ? "" : reply.getMessage();
+        if (last && !termRegressed) {
+          failureCause = anyReached ? "" : reply.getMessage();
         }
       }
       if (last) {
@@ -197,7 +197,7 @@ public final class LeaderFinder {
      * Ends the round successfully. A reply from another site may arrive after its round has timed
      * out, and then ends the current round instead.
      */
-    private void found() {
+    private void onLeaderFound() {
       Round current = this;
       if (distance.nanos(environment.ticker().nanoTime()) > 0) {
         synchronized (LeaderFinder.this) {
@@ -209,7 +209,7 @@ public final class LeaderFinder {
     }
 
     private void end(boolean found) {
-      long roundsOnTheWay =
+      long roundsInTransit =
           2 * distance.nanos(environment.ticker().nanoTime()) / ROUND_TIMEOUT_NANOS;
       boolean unreachable;
       synchronized (LeaderFinder.this) {
@@ -218,7 +218,7 @@ public final class LeaderFinder {
         }
         round = null;
         failedRounds = found ? 0 : failedRounds + 1;
-        unreachable = failedRounds >= UNREACHABLE_ROUNDS + roundsOnTheWay;
+        unreachable = failedRounds >= UNREACHABLE_ROUNDS + roundsInTransit;
       }
       if (unreachable) {
         onUnreachable.run();

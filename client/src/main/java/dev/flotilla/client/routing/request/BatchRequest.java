@@ -57,7 +57,7 @@ public record BatchRequest(List<KvRequest.Write> writes, int sessionSlot, int by
     for (KvRequest.Write write : writes) {
       batch.addCommands(write.message());
     }
-    return SlotRequest.numbered(Command.newBuilder().setBatch(batch), identity);
+    return SlotRequest.encodeWithIdentity(Command.newBuilder().setBatch(batch), identity);
   }
 
   @Override

@@ -27,7 +27,7 @@ public interface GroupRequest<A extends GroupAnswer> {
    * Returns whether the router must assign a sequence number for deduplication if the caller
    * supplied none.
    */
-  default boolean needsNumber() {
+  default boolean needsSequenceNumber() {
     return command();
   }
 
@@ -80,7 +80,7 @@ public interface GroupRequest<A extends GroupAnswer> {
    *
    * @param sent the bytes of the last attempt
    */
-  default ByteString afterLock(ByteString sent, Reply reply) {
+  default ByteString encodeAfterLock(ByteString sent, Reply reply) {
     return sent;
   }
 
@@ -88,7 +88,7 @@ public interface GroupRequest<A extends GroupAnswer> {
   A decode(int group, Reply reply) throws IOException;
 
   /** Like {@link #decode}, but returns a failure instead of throwing. */
-  default A answerIn(int group, Reply reply) {
+  default A decodeOrFail(int group, Reply reply) {
     try {
       return decode(group, reply);
     } catch (IOException e) {
@@ -100,7 +100,7 @@ public interface GroupRequest<A extends GroupAnswer> {
   }
 
   /** Returns the response to report when an earlier copy of the command may still take effect. */
-  default A afterDoubt(A answer) {
+  default A markInDoubt(A answer) {
     return answer;
   }
 

@@ -177,7 +177,7 @@ public sealed interface KvAnswer extends GroupAnswer {
    * A transaction had no effect, because an older batch of commands has reserved a key that it
    * writes. Only a transaction that itself carries a reservation gets this response.
    */
-  record Claimed(int group, long term) implements KvAnswer {
+  record KeyReserved(int group, long term) implements KvAnswer {
     @Override
     public OutcomeCode outcome() {
       return OutcomeCode.NOT_APPLIED;
@@ -213,11 +213,11 @@ public sealed interface KvAnswer extends GroupAnswer {
   record Sums(int group, long term, SizeSums sums) implements KvAnswer {}
 
   /** A group's key counters. {@code epoch} and {@code frozen} are as in {@link Keys}. */
-  record Counted(int group, long term, KeyspaceCount count, long epoch, boolean frozen)
+  record KeyCounts(int group, long term, KeyspaceCount count, long epoch, boolean frozen)
       implements KvAnswer {}
 
   /** A page of the Redis hashes that have expired fields to remove. */
-  record Due(int group, long term, DueKeyPage page) implements KvAnswer {}
+  record DueKeys(int group, long term, DueKeyPage page) implements KvAnswer {}
 
   /**
    * A key listed by a scan.
@@ -247,7 +247,7 @@ public sealed interface KvAnswer extends GroupAnswer {
       this(name, revision, sizeBytes, expiresAtMillis, value, ValueType.VALUE_TYPE_STRING, 0);
     }
 
-    public boolean isTyped() {
+    public boolean isCollection() {
       return type != ValueType.VALUE_TYPE_STRING;
     }
   }
@@ -265,7 +265,7 @@ public sealed interface KvAnswer extends GroupAnswer {
     }
 
     public static Failed wrongType(int group, long term, ValueType type) {
-      return notApplied(group, term, FailureCode.WRONG_TYPE, ValueTypes.wrongType(type));
+      return notApplied(group, term, FailureCode.WRONG_TYPE, ValueTypes.wrongTypeMessage(type));
     }
 
     /**

@@ -12,7 +12,7 @@ import dev.flotilla.proto.kv.v1.SizeStep;
 import dev.flotilla.proto.kv.v1.SlotRun;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.operation.CommandOperation;
-import dev.flotilla.proto.operation.KeyUse;
+import dev.flotilla.proto.operation.KeyRangeAccess;
 import dev.flotilla.proto.operation.Operation;
 import dev.flotilla.proto.operation.QueryOperation;
 import dev.flotilla.proto.operation.TxnLimits;
@@ -32,7 +32,7 @@ public sealed interface KvRequest {
   Op op();
 
   /** Returns the keys for which the caller needs permissions. */
-  List<KeyUse> uses();
+  List<KeyRangeAccess> uses();
 
   /** Returns whether the operation may change state. */
   default boolean command() {
@@ -52,7 +52,7 @@ public sealed interface KvRequest {
   }
 
   /** An operation on one key. It is routed by that key, and follows it to another group. */
-  sealed interface OnKey extends KvRequest {
+  sealed interface SingleKey extends KvRequest {
     ByteString key();
 
     /** Returns the size of the value in the request. */
@@ -67,9 +67,9 @@ public sealed interface KvRequest {
    * @param message the command without a client id and sequence number, which the router or the
    *     {@code CallOptions} supply
    */
-  record Write(Command message) implements OnKey {
+  record Write(Command message) implements SingleKey {
     public Write {
-      requireOnKey(CommandOperation.of(message));
+      requireSingleKey(CommandOperation.of(message));
     }
 
     public Write(Command.Builder message) {
@@ -96,20 +96,20 @@ public sealed interface KvRequest {
     }
 
     @Override
-    public List<KeyUse> uses() {
-      return operation().uses(message);
+    public List<KeyRangeAccess> uses() {
+      return operation().keyAccesses(message);
     }
 
     @Override
     public boolean combinable() {
-      return operation().fitsBatch(message);
+      return operation().isAllowedInBatch(message);
     }
   }
 
   /** A query on one key. */
-  record Read(Query message, Consistency consistency) implements OnKey {
+  record Read(Query message, Consistency consistency) implements SingleKey {
     public Read {
-      requireOnKey(QueryOperation.of(message));
+      requireSingleKey(QueryOperation.of(message));
     }
 
     /**
@@ -161,8 +161,8 @@ public sealed interface KvRequest {
     }
 
     @Override
-    public List<KeyUse> uses() {
-      return operation().uses(message);
+    public List<KeyRangeAccess> uses() {
+      return operation().keyAccesses(message);
     }
 
     @Override
@@ -175,9 +175,9 @@ public sealed interface KvRequest {
    * Rejects a message without a key, which would have no slot and would bypass the permission
    * check.
    */
-  private static void requireOnKey(Operation<?> operation) {
-    if (!operation.isOnKey()) {
-      throw new IllegalArgumentException("not an operation on one key: " + operation.text());
+  private static void requireSingleKey(Operation<?> operation) {
+    if (!operation.isSingleKey()) {
+      throw new IllegalArgumentException("not an operation on one key: " + operation.label());
     }
   }
 
@@ -188,27 +188,34 @@ public sealed interface KvRequest {
    *
    * @param ops the operations, without sequence numbers: one number covers the whole transaction
    * @param maxValueBytes the limit on all values that a snapshot returns; see {@link
-   *     #needsMoreRoom}
+   *     #needsHigherLimit}
    * @param outcomeOnly whether no results are stored for deduplication, so that a retry gets none.
    *     In return the transaction may have {@link TxnLimits#MAX_OPS} operations
-   * @param claim the reservation ("claim" on the wire) of a batch of commands that reads keys in
-   *     order to write them. A snapshot reserves its keys. A transaction with writes yields to
-   *     older reservations, so the response may be {@link KvAnswer.Claimed}
+   * @param reservation the reservation ("claim" on the wire) of a batch of commands that reads keys
+   *     in order to write them. A snapshot reserves its keys. A transaction with writes yields to
+   *     older reservations, so the response may be {@link KvAnswer.KeyReserved}
    */
   record Txn(
-      List<Command> ops, int maxValueBytes, boolean outcomeOnly, Mode mode, @Nullable Claim claim)
+      List<Command> ops,
+      int maxValueBytes,
+      boolean outcomeOnly,
+      Mode mode,
+      @Nullable Claim reservation)
       implements KvRequest {
     public enum Mode {
       /** The transaction waits for the router's other transactions on the same keys. */
       QUEUED,
       /** The caller orders the transactions that share keys. */
       ORDERED,
-      /** A read that is atomic only within each group; see {@link #looseRead}. */
-      LOOSE,
-      /** Releases reservations; see {@link #endClaims}. */
-      END_CLAIMS,
-      /** Like {@link #LOOSE}, but yields to earlier reservations; see {@link #looseReadInTurn}. */
-      LOOSE_IN_TURN
+      /** A read that is atomic only within each group; see {@link #perGroupRead}. */
+      PER_GROUP,
+      /** Releases reservations; see {@link #releaseReservations}. */
+      RELEASE_RESERVATIONS,
+      /**
+       * Like {@link #PER_GROUP}, but yields to earlier reservations; see {@link
+       * #yieldingPerGroupRead}.
+       */
+      PER_GROUP_YIELDING
     }
 
     public Txn {
@@ -239,33 +246,33 @@ public sealed interface KvRequest {
      * full, a result has fewer parts (sub-records of a key) than requested, or the status
      * VALUE_TOO_LARGE.
      */
-    public static Txn looseRead(List<Command> reads, @Nullable Claim claim) {
-      return new Txn(reads, TxnLimits.MAX_BYTES, true, Mode.LOOSE, claim);
+    public static Txn perGroupRead(List<Command> reads, @Nullable Claim claim) {
+      return new Txn(reads, TxnLimits.MAX_BYTES, true, Mode.PER_GROUP, claim);
     }
 
     /**
-     * Like {@link #looseRead}, but the response is {@link KvAnswer.Claimed} while another batch's
-     * reservation is ahead.
+     * Like {@link #perGroupRead}, but the response is {@link KvAnswer.KeyReserved} while another
+     * batch's reservation is ahead.
      */
-    public static Txn looseReadInTurn(List<Command> reads, Claim claim) {
-      return new Txn(reads, TxnLimits.MAX_BYTES, true, Mode.LOOSE_IN_TURN, claim);
+    public static Txn yieldingPerGroupRead(List<Command> reads, Claim claim) {
+      return new Txn(reads, TxnLimits.MAX_BYTES, true, Mode.PER_GROUP_YIELDING, claim);
     }
 
     /**
      * Creates a request that releases a batch's reservations in the groups of these reads. The
      * response has no results.
      */
-    public static Txn endClaims(List<Command> reads, Claim claim) {
-      return new Txn(reads, TxnLimits.MAX_BYTES, true, Mode.END_CLAIMS, claim);
+    public static Txn releaseReservations(List<Command> reads, Claim claim) {
+      return new Txn(reads, TxnLimits.MAX_BYTES, true, Mode.RELEASE_RESERVATIONS, claim);
     }
 
     public Txn withMaxValueBytes(int bytes) {
-      return new Txn(ops, bytes, outcomeOnly, mode, claim);
+      return new Txn(ops, bytes, outcomeOnly, mode, reservation);
     }
 
     public boolean writes() {
       for (Command op : ops) {
-        if (!CommandOperation.of(op).onlyReads()) {
+        if (!CommandOperation.of(op).isReadOnly()) {
           return true;
         }
       }
@@ -278,26 +285,26 @@ public sealed interface KvRequest {
     }
 
     /** Returns why no cluster would execute this transaction, or null if it may be sent. */
-    public KvAnswer.@Nullable OpFailed refusal() {
-      return refusal(Levels.NEWEST);
+    public KvAnswer.@Nullable OpFailed validate() {
+      return validate(Levels.NEWEST);
     }
 
     /**
-     * Like {@link #refusal()}, for a cluster at the given feature level (the cluster-wide version
+     * Like {@link #validate()}, for a cluster at the given feature level (the cluster-wide version
      * that enables new formats).
      */
-    public KvAnswer.@Nullable OpFailed refusal(int level) {
-      return TxnValidation.refusal(this, TxnLimits.maxBytes(level));
+    public KvAnswer.@Nullable OpFailed validate(int level) {
+      return TxnValidation.validate(this, TxnLimits.maxBytes(level));
     }
 
     /** Returns whether the answer says that a larger {@link #maxValueBytes} would help. */
-    public boolean needsMoreRoom(KvAnswer answer) {
+    public boolean needsHigherLimit(KvAnswer answer) {
       return maxValueBytes < TxnLimits.MAX_BYTES
           && answer instanceof KvAnswer.OpFailed failed
           && failed.cause() instanceof KvAnswer.Failed cause
           && cause.code() == KvAnswer.FailureCode.TOO_LARGE
           && !writes()
-          && refusal() == null;
+          && validate() == null;
     }
 
     /** Returns the limit on the total bytes of values in the response. */
@@ -314,8 +321,8 @@ public sealed interface KvRequest {
     }
 
     @Override
-    public List<KeyUse> uses() {
-      return CommandOperation.usesOfAll(ops);
+    public List<KeyRangeAccess> uses() {
+      return CommandOperation.keyAccessesOfAll(ops);
     }
 
     @Override
@@ -336,7 +343,7 @@ public sealed interface KvRequest {
     }
 
     @Override
-    public List<KeyUse> uses() {
+    public List<KeyRangeAccess> uses() {
       return List.of();
     }
   }
@@ -409,8 +416,8 @@ public sealed interface KvRequest {
     }
 
     @Override
-    public List<KeyUse> uses() {
-      return List.of(new KeyUse(range, true, false));
+    public List<KeyRangeAccess> uses() {
+      return List.of(new KeyRangeAccess(range, true, false));
     }
 
     @Override
@@ -434,8 +441,8 @@ public sealed interface KvRequest {
     }
 
     @Override
-    public List<KeyUse> uses() {
-      return QueryOperation.SIZES.uses(message());
+    public List<KeyRangeAccess> uses() {
+      return QueryOperation.SIZES.keyAccesses(message());
     }
 
     @Override
@@ -444,7 +451,7 @@ public sealed interface KvRequest {
     }
   }
 
-  /** Reads one group's key counters. The answer is {@link KvAnswer.Counted}. */
+  /** Reads one group's key counters. The answer is {@link KvAnswer.KeyCounts}. */
   record Count(int group, CountKeyspace count) implements KvRequest {
     Query message() {
       return Query.newBuilder().setCount(count).build();
@@ -456,14 +463,14 @@ public sealed interface KvRequest {
     }
 
     @Override
-    public List<KeyUse> uses() {
-      return QueryOperation.COUNT.uses(message());
+    public List<KeyRangeAccess> uses() {
+      return QueryOperation.COUNT.keyAccesses(message());
     }
   }
 
   /**
    * Lists one group's Redis hashes that have expired fields to remove. The answer is {@link
-   * KvAnswer.Due}.
+   * KvAnswer.DueKeys}.
    */
   record DueKeys(int group, ListDueKeys list) implements KvRequest {
     Query message() {
@@ -476,8 +483,8 @@ public sealed interface KvRequest {
     }
 
     @Override
-    public List<KeyUse> uses() {
-      return QueryOperation.DUE_KEYS.uses(message());
+    public List<KeyRangeAccess> uses() {
+      return QueryOperation.DUE_KEYS.keyAccesses(message());
     }
   }
 

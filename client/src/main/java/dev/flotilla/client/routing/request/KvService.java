@@ -4,7 +4,7 @@ import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.client.routing.Layout;
-import dev.flotilla.client.routing.PartTimer;
+import dev.flotilla.client.routing.PhaseTimer;
 import dev.flotilla.proto.operation.CommandOperation;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,7 +29,7 @@ public interface KvService {
       List<? extends KvRequest> requests, CallOptions options) {
     List<CompletableFuture<KvAnswer>> answers = new ArrayList<>(requests.size());
     for (KvRequest request : requests) {
-      answers.add(execute(request, options.numbered(answers.size())));
+      answers.add(execute(request, options.withSeqOffset(answers.size())));
     }
     return answers;
   }
@@ -38,7 +38,7 @@ public interface KvService {
    * Executes a write with the default timeout and no caller-supplied sequence number. Under load it
    * may wait briefly, and share a command with the writes of other callers.
    */
-  default CompletableFuture<KvAnswer> executeCombined(KvRequest.Write write, PartTimer timer) {
+  default CompletableFuture<KvAnswer> executeCombined(KvRequest.Write write, PhaseTimer timer) {
     return execute(write, new CallOptions(0, null, timer));
   }
 

@@ -11,22 +11,22 @@ import dev.flotilla.proto.operation.QueryOperation;
  * of it, and diverge.
  */
 public final class LevelCheck {
-  public static final String UNKNOWN =
+  public static final String UNKNOWN_LEVEL_MESSAGE =
       "the cluster's level is not known yet: the group meta is starting, or does not answer";
 
   private LevelCheck() {}
 
   public static boolean allows(Layout layout, KvRequest request) {
-    return layout.level() >= Levels.NEWEST || layout.level() >= neededBy(request);
+    return layout.level() >= Levels.NEWEST || layout.level() >= requiredLevel(request);
   }
 
-  private static int neededBy(KvRequest request) {
+  private static int requiredLevel(KvRequest request) {
     return switch (request) {
       case KvRequest.Write write -> write.operation().level(write.message());
       case KvRequest.Read read -> read.operation().level(read.message());
       case KvRequest.Txn txn ->
           txn.ops().stream()
-              .filter(op -> CommandOperation.of(op).fitsTransaction())
+              .filter(op -> CommandOperation.of(op).isAllowedInTransaction())
               .mapToInt(op -> CommandOperation.of(op).level(op))
               .reduce(CommandOperation.COMMIT.level(), Math::max);
       case KvRequest.Scan scan -> scan.slots() == null ? Levels.V0_1 : Levels.V0_6;
@@ -38,8 +38,8 @@ public final class LevelCheck {
   }
 
   /** Returns the message that explains why a request is not allowed, and what to do. */
-  public static String refusal(Layout layout, KvRequest request) {
-    int needed = neededBy(request);
+  public static String rejectionMessage(Layout layout, KvRequest request) {
+    int needed = requiredLevel(request);
     return ("%s needs level %d, and the cluster is at level %d; once all processes run release %s,"
             + " run `flotilla upgrade finalize`")
         .formatted(

@@ -28,9 +28,9 @@ public final class Op {
   static final Op RAW_QUERY = new Op("raw_query", false);
 
   private static final List<Op> COMMANDS =
-      Stream.of(CommandOperation.values()).map(command -> new Op(command.text(), true)).toList();
+      Stream.of(CommandOperation.values()).map(command -> new Op(command.label(), true)).toList();
   private static final List<Op> QUERIES =
-      Stream.of(QueryOperation.values()).map(query -> new Op(query.text(), false)).toList();
+      Stream.of(QueryOperation.values()).map(query -> new Op(query.label(), false)).toList();
 
   /** Several writes in one command. Metrics count each write but not the command. */
   public static final Op BATCH = of(CommandOperation.BATCH);
@@ -55,10 +55,10 @@ public final class Op {
   public static List<Op> measured() {
     List<Op> measured = new ArrayList<>();
     Stream.of(CommandOperation.values())
-        .filter(command -> command.isOnKey() || command == CommandOperation.TICK)
+        .filter(command -> command.isSingleKey() || command == CommandOperation.TICK)
         .forEach(command -> measured.add(of(command)));
     Stream.of(QueryOperation.values())
-        .filter(query -> query.isOnKey() || query == QueryOperation.LIST)
+        .filter(query -> query.isSingleKey() || query == QueryOperation.LIST)
         .forEach(query -> measured.add(of(query)));
     measured.addAll(List.of(TXN, SNAPSHOT, MVCC_COMMAND, MVCC_QUERY, MVCC_WATCH));
     return measured;

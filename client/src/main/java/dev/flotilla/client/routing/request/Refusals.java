@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
  * Java client.
  */
 public final class Refusals {
-  private static final int MAX_NAMED_BYTES = 100;
+  private static final int MAX_PRINTED_KEY_BYTES = 100;
   private static final Pattern OPERATION = Pattern.compile("operation (\\d{1,9})[ :]");
 
   private Refusals() {}
@@ -47,7 +47,7 @@ public final class Refusals {
       }
     }
     return "operation %s (%s '%s'): %s"
-        .formatted(failed.op(), operation.text(), printable(operation.key(op)), reason);
+        .formatted(failed.op(), operation.label(), printable(operation.key(op)), reason);
   }
 
   /** Returns a message with the index of an operation that could not be parsed, and the reason. */
@@ -67,9 +67,9 @@ public final class Refusals {
 
   /** Returns the beginning of a key, without control characters. */
   public static String printable(ByteString key) {
-    return key.substring(0, Math.min(key.size(), MAX_NAMED_BYTES))
+    return key.substring(0, Math.min(key.size(), MAX_PRINTED_KEY_BYTES))
             .toStringUtf8()
             .replaceAll("\\p{Cc}", "")
-        + (key.size() > MAX_NAMED_BYTES ? "..." : "");
+        + (key.size() > MAX_PRINTED_KEY_BYTES ? "..." : "");
   }
 }

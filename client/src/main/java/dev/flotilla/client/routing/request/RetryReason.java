@@ -1,6 +1,6 @@
 package dev.flotilla.client.routing.request;
 
-import dev.flotilla.client.routing.TimePart;
+import dev.flotilla.client.routing.LatencyPhase;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 
 /** The transient failures after which a request is retried. */
@@ -34,12 +34,12 @@ public enum RetryReason {
   }
 
   /** Returns the latency phase to which the wait for the next attempt is attributed. */
-  public TimePart awaited() {
+  public LatencyPhase phase() {
     return switch (this) {
-      case REDIRECTED, NODE_LOST, REPLICA_UNFIT -> TimePart.LEADER;
-      case OVERLOADED -> TimePart.QUEUED;
-      case WRONG_SHARD, SLOT_MOVING -> TimePart.MOVE;
-      case KEY_LOCKED -> TimePart.LOCK;
+      case REDIRECTED, NODE_LOST, REPLICA_UNFIT -> LatencyPhase.LEADER;
+      case OVERLOADED -> LatencyPhase.QUEUED;
+      case WRONG_SHARD, SLOT_MOVING -> LatencyPhase.MOVE;
+      case KEY_LOCKED -> LatencyPhase.LOCK;
     };
   }
 

@@ -33,14 +33,14 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
   @Override
   public int group(SlotTable slots) {
     return switch (request) {
-      case KvRequest.OnKey one -> slots.groupOf(Slots.of(one.key()));
+      case KvRequest.SingleKey keyRequest -> slots.groupOf(Slots.of(keyRequest.key()));
       case KvRequest.Scan scan ->
           scan.slots() == null ? scan.group() : slots.groupOf(scan.slots().getSlots(0));
       case KvRequest.Probe probe -> probe.group();
       case KvRequest.Count count -> count.group();
       case KvRequest.DueKeys due -> due.group();
       case KvRequest.Sizes sizes -> slots.groupOf(sizes.step().getSlots(0));
-      case KvRequest.Txn unused -> throw notOneRequest();
+      case KvRequest.Txn unused -> throw txnUnsupported();
     };
   }
 
@@ -74,7 +74,7 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
   @Override
   public ByteString encode(@Nullable CallerIdentity identity) {
     return switch (request) {
-      case KvRequest.Write write -> numbered(write.message().toBuilder(), identity);
+      case KvRequest.Write write -> encodeWithIdentity(write.message().toBuilder(), identity);
       case KvRequest.Read read when read.consistency() == Consistency.STALE ->
           read.message().toBuilder().setIgnoresLocks(true).build().toByteString();
       case KvRequest.Read read -> read.message().toByteString();
@@ -99,21 +99,21 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
       case KvRequest.DueKeys due -> due.message().toByteString();
       case KvRequest.Sizes sizes -> sizes.message().toByteString();
       case KvRequest.Probe unused ->
-          numbered(Command.newBuilder().setTick(Tick.getDefaultInstance()), identity);
-      case KvRequest.Txn unused -> throw notOneRequest();
+          encodeWithIdentity(Command.newBuilder().setTick(Tick.getDefaultInstance()), identity);
+      case KvRequest.Txn unused -> throw txnUnsupported();
     };
   }
 
-  private static IllegalArgumentException notOneRequest() {
+  private static IllegalArgumentException txnUnsupported() {
     return new IllegalArgumentException("a transaction travels in steps");
   }
 
   /** Encodes a command with its client id and sequence number. */
-  static ByteString numbered(Command.Builder command, @Nullable CallerIdentity identity) {
+  static ByteString encodeWithIdentity(Command.Builder command, @Nullable CallerIdentity identity) {
     if (identity == null) {
       throw new IllegalArgumentException("a command without an identity could not be retried");
     }
-    return identity.number(command).build().toByteString();
+    return identity.writeTo(command).build().toByteString();
   }
 
   /**
@@ -122,16 +122,16 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
    * began.
    */
   @Override
-  public ByteString afterLock(ByteString sent, Reply reply) {
+  public ByteString encodeAfterLock(ByteString sent, Reply reply) {
     if (command()) {
       return sent;
     }
     try {
       Query query = Query.parseFrom(sent);
-      SlotLock met = QueryResult.parseFrom(reply.getResult()).getLocked().getLock();
-      return query.hasMetLock() && query.getMetLock().getSlot() == met.getSlot()
+      SlotLock blockingLock = QueryResult.parseFrom(reply.getResult()).getLocked().getLock();
+      return query.hasMetLock() && query.getMetLock().getSlot() == blockingLock.getSlot()
           ? sent
-          : query.toBuilder().setMetLock(met).build().toByteString();
+          : query.toBuilder().setMetLock(blockingLock).build().toByteString();
     } catch (InvalidProtocolBufferException e) {
       throw new IllegalStateException("both were written or read before", e);
     }
@@ -149,7 +149,8 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
     if (command()) {
       return decodeCommand(group, term, CommandResult.parseFrom(bytes));
     }
-    KvAnswer.Found found = request instanceof KvRequest.Read ? found(group, term, bytes) : null;
+    KvAnswer.Found found =
+        request instanceof KvRequest.Read ? parseFound(group, term, bytes) : null;
     return found == null ? decodeQuery(group, term, QueryResult.parseFrom(bytes)) : found;
   }
 
@@ -157,13 +158,13 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
    * Parses the answer to a successful read field by field, which saves a message, its builder and a
    * copy of the value. Returns null if the status is not OK.
    */
-  private static KvAnswer.@Nullable Found found(int group, long term, ByteString bytes)
+  private static KvAnswer.@Nullable Found parseFound(int group, long term, ByteString bytes)
       throws IOException {
     CodedInputStream in = bytes.newCodedInput();
     in.enableAliasing(true);
     int status = 0;
     ByteString value = ByteString.EMPTY;
-    int leftOutBytes = 0;
+    int omittedBytes = 0;
     long revision = 0;
     long expiresAtMillis = 0;
     long clockMillis = 0;
@@ -172,7 +173,7 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
       switch (WireFormat.getTagFieldNumber(tag)) {
         case QueryResult.STATUS_FIELD_NUMBER -> status = in.readEnum();
         case QueryResult.VALUE_FIELD_NUMBER -> value = in.readBytes();
-        case QueryResult.VALUE_BYTES_FIELD_NUMBER -> leftOutBytes = in.readUInt32();
+        case QueryResult.VALUE_BYTES_FIELD_NUMBER -> omittedBytes = in.readUInt32();
         case QueryResult.REVISION_FIELD_NUMBER -> revision = in.readUInt64();
         case QueryResult.EXPIRES_AT_MILLIS_FIELD_NUMBER -> expiresAtMillis = in.readUInt64();
         case QueryResult.CLOCK_MILLIS_FIELD_NUMBER -> clockMillis = in.readUInt64();
@@ -186,7 +187,7 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
             term,
             revision,
             value,
-            Math.max(value.size(), leftOutBytes),
+            Math.max(value.size(), omittedBytes),
             expiresAtMillis,
             clockMillis,
             changeRevision)
@@ -218,7 +219,7 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
                   + result.getNumber()
                   + " bytes, more than a write returns; read it first");
       case STATUS_WRONG_SHARD -> wrongShard(group, term, result.getEpoch());
-      case STATUS_SLOT_MOVING -> paused(group, term, result.hasLocked());
+      case STATUS_SLOT_MOVING -> lockedOrMoving(group, term, result.hasLocked());
       case STATUS_SESSION_EXPIRED -> sessionExpired(group, term);
       case STATUS_INVALID ->
           QuotaLimits.isRefusal(result)
@@ -230,10 +231,10 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
 
   private static KvAnswer decodeQuery(int group, long term, QueryResult result) {
     if (result.hasDueKeys()) {
-      return new KvAnswer.Due(group, term, result.getDueKeys());
+      return new KvAnswer.DueKeys(group, term, result.getDueKeys());
     }
     if (result.hasCount()) {
-      return new KvAnswer.Counted(
+      return new KvAnswer.KeyCounts(
           group, term, result.getCount(), result.getEpoch(), result.getFrozen());
     }
     return switch (result.getStatus()) {
@@ -241,8 +242,8 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
           // decode() has already handled a successful single-key read.
           result.hasSizes()
               ? new KvAnswer.Sums(group, term, result.getSizes())
-              : keys(group, term, result);
-      case STATUS_SLOT_MOVING -> paused(group, term, result.hasLocked());
+              : decodeKeys(group, term, result);
+      case STATUS_SLOT_MOVING -> lockedOrMoving(group, term, result.hasLocked());
       case STATUS_NOT_FOUND -> new KvAnswer.Absent(group, term);
       case STATUS_WRONG_SHARD -> wrongShard(group, term, result.getEpoch());
       case STATUS_INVALID -> invalid(group, term, result.getType(), result.getMessage());
@@ -250,7 +251,7 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
     };
   }
 
-  private static KvAnswer keys(int group, long term, QueryResult result) {
+  private static KvAnswer decodeKeys(int group, long term, QueryResult result) {
     java.util.List<KvAnswer.Key> keys = new ArrayList<>(result.getKeysCount());
     for (KeyInfo key : result.getKeysList()) {
       keys.add(
@@ -290,7 +291,7 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
    * Returns the failure for a locked key or a migrating slot. Both share one status on the wire, so
    * that clients of earlier releases also wait for locks.
    */
-  private static KvAnswer paused(int group, long term, boolean locked) {
+  private static KvAnswer lockedOrMoving(int group, long term, boolean locked) {
     RetryReason reason = locked ? RetryReason.KEY_LOCKED : RetryReason.SLOT_MOVING;
     return Failed.notApplied(group, term, reason.code(), reason.message());
   }
@@ -302,7 +303,9 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
     return Failed.notApplied(
         group,
         term,
-        message.equals(ValueLimits.REFUSAL) ? FailureCode.TOO_LARGE : FailureCode.BAD_REQUEST,
+        message.equals(ValueLimits.TOO_LONG_MESSAGE)
+            ? FailureCode.TOO_LARGE
+            : FailureCode.BAD_REQUEST,
         message.isEmpty() ? "the group refused the request as invalid" : message);
   }
 

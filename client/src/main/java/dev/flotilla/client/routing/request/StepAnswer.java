@@ -25,12 +25,12 @@ public record StepAnswer(
    * Returns whether the leader rejected this request because an older batch of commands has
    * reserved a key ("claimed" on the wire).
    */
-  public boolean isClaimed() {
+  public boolean isKeyReserved() {
     return result.getStatus() == Status.STATUS_CLAIMED;
   }
 
   /** Returns the transient reason why the step had no effect, or null if there is none. */
-  public @Nullable RetryReason obstacle() {
+  public @Nullable RetryReason retryReason() {
     return switch (result.getStatus()) {
       case STATUS_WRONG_SHARD -> RetryReason.WRONG_SHARD;
       case STATUS_SLOT_MOVING ->

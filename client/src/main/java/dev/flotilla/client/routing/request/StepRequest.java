@@ -48,7 +48,7 @@ public record StepRequest(Op op, int slot, ByteString body, boolean largeAnswer)
   }
 
   @Override
-  public boolean needsNumber() {
+  public boolean needsSequenceNumber() {
     return false;
   }
 
@@ -90,7 +90,7 @@ public record StepRequest(Op op, int slot, ByteString body, boolean largeAnswer)
   }
 
   @Override
-  public GroupAnswer afterDoubt(GroupAnswer answer) {
+  public GroupAnswer markInDoubt(GroupAnswer answer) {
     return answer instanceof StepAnswer step
         ? new StepAnswer(step.group(), step.term(), step.result(), step.stamps(), true)
         : answer;

@@ -19,10 +19,10 @@ final class TxnValidation {
    * Returns a failure for the first operation that is invalid or exceeds a limit, or null if there
    * is none.
    */
-  static @Nullable OpFailed refusal(KvRequest.Txn txn, int maxBytes) {
+  static @Nullable OpFailed validate(KvRequest.Txn txn, int maxBytes) {
     int maxOps = txn.outcomeOnly() ? TxnLimits.MAX_OPS : TxnLimits.MAX_PUBLIC_OPS;
     if (txn.ops().size() > maxOps) {
-      return refused(
+      return opFailed(
           maxOps,
           FailureCode.TOO_LARGE,
           "the transaction has " + txn.ops().size() + " operations; the limit is " + maxOps);
@@ -30,13 +30,13 @@ final class TxnValidation {
     long bytes = 0;
     for (int i = 0; i < txn.ops().size(); i++) {
       Command op = txn.ops().get(i);
-      String fault = faultOf(op, txn.mode());
-      if (fault != null) {
-        return refused(i, FailureCode.BAD_REQUEST, fault);
+      String error = errorOf(op, txn.mode());
+      if (error != null) {
+        return opFailed(i, FailureCode.BAD_REQUEST, error);
       }
       bytes += CommandOperation.of(op).bytes(op);
       if (bytes > maxBytes) {
-        return refused(
+        return opFailed(
             i,
             FailureCode.TOO_LARGE,
             "the keys and values up to this operation have "
@@ -48,13 +48,13 @@ final class TxnValidation {
     return null;
   }
 
-  private static @Nullable String faultOf(Command op, Mode mode) {
+  private static @Nullable String errorOf(Command op, Mode mode) {
     CommandOperation operation = CommandOperation.of(op);
-    if (!operation.fitsTransaction()) {
-      return "a transaction cannot have the operation " + operation.text();
+    if (!operation.isAllowedInTransaction()) {
+      return "a transaction cannot have the operation " + operation.label();
     }
-    if (mode != Mode.QUEUED && mode != Mode.ORDERED && !operation.onlyReads()) {
-      return "a read cannot have the operation " + operation.text();
+    if (mode != Mode.QUEUED && mode != Mode.ORDERED && !operation.isReadOnly()) {
+      return "a read cannot have the operation " + operation.label();
     }
     if (operation.key(op).isEmpty()) {
       return "the key is empty";
@@ -64,7 +64,7 @@ final class TxnValidation {
         : null;
   }
 
-  private static OpFailed refused(int op, FailureCode code, String message) {
+  private static OpFailed opFailed(int op, FailureCode code, String message) {
     return new OpFailed(0, 0, op, KvAnswer.Failed.notApplied(0, 0, code, message));
   }
 }

@@ -46,18 +46,18 @@ public final class ValueReader {
         .execute(get, options)
         .thenCompose(answer ->
             answer instanceof Found found && !found.complete()
-                ? new LargeRead(get, options, quota, startNanos).enlarge(found)
+                ? new LargeRead(get, options, quota, startNanos).reserveAndRead(found)
                 : CompletableFuture.completedFuture(answer));
   }
 
   /**
    * Reads a value that an earlier read has found too large.
    *
-   * @param seen the answer of that read
+   * @param previous the answer of that read
    */
   public CompletableFuture<KvAnswer> readLarge(
-      KvRequest.Read get, Found seen, CallOptions options, MemoryQuota quota) {
-    return new LargeRead(get, options, quota, ticker.nanoTime()).enlarge(seen);
+      KvRequest.Read get, Found previous, CallOptions options, MemoryQuota quota) {
+    return new LargeRead(get, options, quota, ticker.nanoTime()).reserveAndRead(previous);
   }
 
   /**
@@ -74,15 +74,15 @@ public final class ValueReader {
     return service
         .execute(small, options)
         .thenCompose(answer -> {
-          if (!small.needsMoreRoom(answer)) {
+          if (!small.needsHigherLimit(answer)) {
             return CompletableFuture.completedFuture(answer);
           }
-          long leftNanos = options.after(ticker.nanoTime() - startNanos).timeoutNanos();
+          long leftNanos = options.remainingAfter(ticker.nanoTime() - startNanos).timeoutNanos();
           return quota
               .reserve(txn.maxValueBytes(), leftNanos)
               .thenCompose(reserved ->
                   reserved
-                      ? service.execute(txn, options.after(ticker.nanoTime() - startNanos))
+                      ? service.execute(txn, options.remainingAfter(ticker.nanoTime() - startNanos))
                       : CompletableFuture.completedFuture(
                           KvAnswer.Failed.notApplied(
                               answer.group(),
@@ -110,38 +110,38 @@ public final class ValueReader {
      * Reserves memory and rereads until the value fits, because it may have grown since its size
      * was read.
      */
-    CompletableFuture<KvAnswer> enlarge(Found seen) {
-      long leftNanos = options.after(ticker.nanoTime() - startNanos).timeoutNanos();
+    CompletableFuture<KvAnswer> reserveAndRead(Found previous) {
+      long leftNanos = options.remainingAfter(ticker.nanoTime() - startNanos).timeoutNanos();
       return quota
-          .reserve(seen.valueBytes() - reservedBytes, leftNanos)
+          .reserve(previous.valueBytes() - reservedBytes, leftNanos)
           .thenCompose(reserved -> {
             if (!reserved) {
               return failed(
-                  seen,
+                  previous,
                   FailureCode.OVERLOADED,
-                  "there is no memory for the value of " + seen.valueBytes() + " bytes");
+                  "there is no memory for the value of " + previous.valueBytes() + " bytes");
             }
-            reservedBytes = seen.valueBytes();
-            CallOptions left = options.after(ticker.nanoTime() - startNanos);
+            reservedBytes = previous.valueBytes();
+            CallOptions left = options.remainingAfter(ticker.nanoTime() - startNanos);
             if (left.timeoutNanos() <= 1) {
               return failed(
-                  seen,
+                  previous,
                   FailureCode.TIMEOUT,
-                  "no time was left to read the value of " + seen.valueBytes() + " bytes");
+                  "no time was left to read the value of " + previous.valueBytes() + " bytes");
             }
             return service
                 .execute(get.withMaxValueBytes(reservedBytes), left)
                 .thenCompose(answer ->
                     answer instanceof Found found && !found.complete()
-                        ? enlarge(found)
+                        ? reserveAndRead(found)
                         : CompletableFuture.completedFuture(answer));
           });
     }
 
     private static CompletableFuture<KvAnswer> failed(
-        Found seen, FailureCode code, String message) {
+        Found previous, FailureCode code, String message) {
       return CompletableFuture.completedFuture(
-          KvAnswer.Failed.notApplied(seen.group(), seen.term(), code, message));
+          KvAnswer.Failed.notApplied(previous.group(), previous.term(), code, message));
     }
   }
 }

@@ -30,17 +30,17 @@ public final class EpochRound<A> {
   private static final long FIRST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
   private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-  public interface Question<A> {
+  public interface GroupQuery<A> {
     /** Returns the groups that must respond under this layout. */
     List<Integer> groups(Layout layout);
 
     /** Queries one group. The future must complete normally. */
-    CompletableFuture<A> ask(int group);
+    CompletableFuture<A> send(int group);
 
     /**
      * Returns whether the response is valid at the epoch that the slot table lists for its group.
      */
-    boolean counts(A answer, long epoch);
+    boolean isValidAt(A answer, long epoch);
 
     /**
      * Returns whether a response that is not valid ends the round. If not, the group is queried
@@ -59,7 +59,7 @@ public final class EpochRound<A> {
 
   private final Supplier<Layout> layouts;
   private final RouterEnvironment.Timer timer;
-  private final Question<A> question;
+  private final GroupQuery<A> query;
   private final CompletableFuture<Result<A>> result = new CompletableFuture<>();
 
   // Guarded by this.
@@ -69,16 +69,15 @@ public final class EpochRound<A> {
   /** The groups with a query in flight or scheduled. */
   private final Set<Integer> pending = new HashSet<>();
 
-  private EpochRound(
-      Supplier<Layout> layouts, RouterEnvironment.Timer timer, Question<A> question) {
+  private EpochRound(Supplier<Layout> layouts, RouterEnvironment.Timer timer, GroupQuery<A> query) {
     this.layouts = layouts;
     this.timer = timer;
-    this.question = question;
+    this.query = query;
   }
 
   public static <A> EpochRound<A> start(
-      Supplier<Layout> layouts, RouterEnvironment.Timer timer, Question<A> question) {
-    EpochRound<A> round = new EpochRound<>(layouts, timer, question);
+      Supplier<Layout> layouts, RouterEnvironment.Timer timer, GroupQuery<A> query) {
+    EpochRound<A> round = new EpochRound<>(layouts, timer, query);
     round.evaluate();
     return round;
   }
@@ -93,68 +92,68 @@ public final class EpochRound<A> {
 
   /** Ends the round with the valid responses received so far. */
   public void stop() {
-    result.complete(soFar());
+    result.complete(currentResult());
   }
 
-  private synchronized Result<A> soFar() {
+  private synchronized Result<A> currentResult() {
     Layout layout = layouts.get();
-    SortedMap<Integer, A> counted = new TreeMap<>();
+    SortedMap<Integer, A> valid = new TreeMap<>();
     A failure = null;
-    for (int group : question.groups(layout)) {
+    for (int group : query.groups(layout)) {
       A answer = answers.get(group);
-      if (answer != null && question.counts(answer, layout.slots().epochOf(group))) {
-        counted.put(group, answer);
-      } else if (answer != null && failure == null && question.isFailure(answer)) {
+      if (answer != null && query.isValidAt(answer, layout.slots().epochOf(group))) {
+        valid.put(group, answer);
+      } else if (answer != null && failure == null && query.isFailure(answer)) {
         failure = answer;
       }
     }
-    return new Result<>(layout, counted, failure);
+    return new Result<>(layout, valid, failure);
   }
 
   private void evaluate() {
-    Result<A> now;
+    Result<A> current;
     List<Integer> missing;
     List<Runnable> requests = new ArrayList<>();
     synchronized (this) {
       if (result.isDone()) {
         return;
       }
-      now = soFar();
-      missing = new ArrayList<>(question.groups(now.layout));
-      missing.removeAll(now.answers.keySet());
+      current = currentResult();
+      missing = new ArrayList<>(query.groups(current.layout));
+      missing.removeAll(current.answers.keySet());
       for (int group : missing) {
-        if (now.failure == null && pending.add(group)) {
-          requests.add(answers.containsKey(group) ? afterPause(group) : () -> ask(group));
+        if (current.failure == null && pending.add(group)) {
+          requests.add(answers.containsKey(group) ? delayedResend(group) : () -> send(group));
         }
       }
     }
-    if (missing.isEmpty() || now.failure != null) {
-      result.complete(now);
+    if (missing.isEmpty() || current.failure != null) {
+      result.complete(current);
     }
     requests.forEach(Runnable::run);
   }
 
-  private Runnable afterPause(int group) {
+  private Runnable delayedResend(int group) {
     long pauseNanos =
         pausesNanos.merge(
             group,
             FIRST_PAUSE_NANOS,
             (last, ignored) -> Math.min(MAX_PAUSE_NANOS, last + last / 4));
-    return () -> timer.after(pauseNanos, () -> askAgain(group));
+    return () -> timer.after(pauseNanos, () -> resend(group));
   }
 
-  private void askAgain(int group) {
+  private void resend(int group) {
     // The table that the last answer belongs to may have arrived during the pause.
     evaluate();
     if (!result.isDone()) {
-      ask(group);
+      send(group);
     }
   }
 
-  private void ask(int group) {
+  private void send(int group) {
     var unused =
-        question
-            .ask(group)
+        query
+            .send(group)
             .thenAccept(answer -> {
               synchronized (this) {
                 answers.put(group, answer);
@@ -162,8 +161,8 @@ public final class EpochRound<A> {
               }
               evaluate();
             })
-            .exceptionally(bug -> {
-              result.completeExceptionally(bug);
+            .exceptionally(error -> {
+              result.completeExceptionally(error);
               return null;
             });
   }

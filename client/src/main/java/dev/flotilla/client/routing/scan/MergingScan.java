@@ -35,7 +35,7 @@ public final class MergingScan implements PagedScan {
   /** Limits the rounds per page, because a round can find no keys. */
   private static final int MAX_ROUNDS = 64;
 
-  private static final int SPARE_KEYS = 8;
+  private static final int MARGIN_KEYS = 8;
 
   /** Even a small page asks a group for up to this many keys, to get past expired ones. */
   private static final int MAX_SKIP_KEYS = 256;
@@ -75,10 +75,10 @@ public final class MergingScan implements PagedScan {
       return service.execute(scan, options); // one group answers, so there is nothing to merge
     }
     int groups = groupsOf(scan.range(), service.slots()).size();
-    int keysEach = withSpare(scan.limit() / groups, scan.limit());
+    int keysPerGroup = withMargin(scan.limit() / groups, scan.limit());
     // Filling a page with rare matches could take longer than the timeout.
     int rounds = scan.infix().isEmpty() ? MAX_ROUNDS : 1;
-    return new Page(scan, options, groups, skipNanos).round(scan.range(), keysEach, rounds);
+    return new Page(scan, options, groups, skipNanos).runRound(scan.range(), keysPerGroup, rounds);
   }
 
   /**
@@ -86,8 +86,8 @@ public final class MergingScan implements PagedScan {
    * rounds despite an uneven spread. Keys that do not fit in the page are read again for the next
    * one.
    */
-  private static int withSpare(int expected, int limit) {
-    return Math.min(limit, expected + 3 * (int) Math.sqrt(expected) + SPARE_KEYS);
+  private static int withMargin(int expected, int limit) {
+    return Math.min(limit, expected + 3 * (int) Math.sqrt(expected) + MARGIN_KEYS);
   }
 
   /** Returns the groups that may hold keys of the range: only one if all keys share a hash tag. */
@@ -131,67 +131,71 @@ public final class MergingScan implements PagedScan {
     }
 
     /** Queries all groups concurrently for the keys from the start of the range. */
-    CompletableFuture<KvAnswer> round(KeyInterval range, int keysEach, int roundsLeft) {
-      int bytesEach = (int) Math.max(1, (scan.maxBytes() - bytes) / groups);
-      return EpochRound.start(service::layout, timer, new Lists(range, keysEach, bytesEach))
+    CompletableFuture<KvAnswer> runRound(KeyInterval range, int keysPerGroup, int roundsLeft) {
+      int bytesPerGroup = (int) Math.max(1, (scan.maxBytes() - bytes) / groups);
+      return EpochRound.start(
+              service::layout, timer, new ListQuery(range, keysPerGroup, bytesPerGroup))
           .result()
           .thenCompose(result -> {
             if (result.failure() != null) {
-              return CompletableFuture.completedFuture(cutShort(result.failure(), range));
+              return CompletableFuture.completedFuture(
+                  partialPageOrFailure(result.failure(), range));
             }
             int before = keys.size();
             ByteString next =
                 merge(result.answers().values().stream().map(KvAnswer.Keys.class::cast).toList());
             boolean full = keys.size() == scan.limit() || bytes >= scan.maxBytes() / 2;
             int found = keys.size() - before;
-            boolean late = found < keysEach && ticker.nanoTime() - startNanos >= skipNanos;
+            boolean late = found < keysPerGroup && ticker.nanoTime() - startNanos >= skipNanos;
             return next == null || full || late || roundsLeft == 1
-                ? CompletableFuture.completedFuture(endingBefore(next))
-                : round(range.startingAt(next), keysEachAfter(keysEach, found), roundsLeft - 1);
+                ? CompletableFuture.completedFuture(pageEndingBefore(next))
+                : runRound(
+                    range.startingAt(next), nextKeysPerGroup(keysPerGroup, found), roundsLeft - 1);
           });
     }
 
-    private KvAnswer endingBefore(@Nullable ByteString next) {
+    private KvAnswer pageEndingBefore(@Nullable ByteString next) {
       return new KvAnswer.Keys(
-          0, 0, keys, next == null ? null : shortened(next), 1, false, messagesPerDelete);
+          0, 0, keys, next == null ? null : shortenCursor(next), 1, false, messagesPerDelete);
     }
 
     /**
      * Estimates the next round's keys per group from the last round's yield, because one group may
      * have most of the keys.
      */
-    private int keysEachAfter(int asked, int found) {
+    private int nextKeysPerGroup(int requested, int found) {
       int missing = scan.limit() - keys.size();
-      int expected = found == 0 ? 4 * asked : Math.min(4 * asked, asked * missing / found);
-      return withSpare(
-          expected, found < asked ? Math.max(scan.limit(), MAX_SKIP_KEYS) : scan.limit());
+      int expected =
+          found == 0 ? 4 * requested : Math.min(4 * requested, requested * missing / found);
+      return withMargin(
+          expected, found < requested ? Math.max(scan.limit(), MAX_SKIP_KEYS) : scan.limit());
     }
 
     /**
      * Returns a partial page instead of a lock or timeout failure, if the scan has made progress.
      * The next page resumes there.
      */
-    private KvAnswer cutShort(KvAnswer failure, KeyInterval unread) {
+    private KvAnswer partialPageOrFailure(KvAnswer failure, KeyInterval unread) {
       return failure instanceof KvAnswer.Failed failed
               && switch (failed.code()) {
                 case KEY_LOCKED -> !keys.isEmpty();
                 case TIMEOUT -> !unread.start().equals(scan.range().start());
                 default -> false;
               }
-          ? endingBefore(unread.start())
+          ? pageEndingBefore(unread.start())
           : failure;
     }
 
-    private final class Lists implements EpochRound.Question<KvAnswer> {
+    private final class ListQuery implements EpochRound.GroupQuery<KvAnswer> {
       private final KeyInterval range;
-      private final int keysEach;
-      private final int bytesEach;
-      private final Set<Integer> asked = ConcurrentHashMap.newKeySet();
+      private final int keysPerGroup;
+      private final int bytesPerGroup;
+      private final Set<Integer> requested = ConcurrentHashMap.newKeySet();
 
-      Lists(KeyInterval range, int keysEach, int bytesEach) {
+      ListQuery(KeyInterval range, int keysPerGroup, int bytesPerGroup) {
         this.range = range;
-        this.keysEach = keysEach;
-        this.bytesEach = bytesEach;
+        this.keysPerGroup = keysPerGroup;
+        this.bytesPerGroup = bytesPerGroup;
       }
 
       @Override
@@ -200,9 +204,9 @@ public final class MergingScan implements PagedScan {
       }
 
       @Override
-      public CompletableFuture<KvAnswer> ask(int group) {
-        CallOptions left = options.after(ticker.nanoTime() - startNanos);
-        if (!asked.add(group) && left.timeoutNanos() <= 1) {
+      public CompletableFuture<KvAnswer> send(int group) {
+        CallOptions left = options.remainingAfter(ticker.nanoTime() - startNanos);
+        if (!requested.add(group) && left.timeoutNanos() <= 1) {
           return CompletableFuture.completedFuture(
               KvAnswer.Failed.notApplied(
                   group, 0, FailureCode.SLOT_MOVING, "slots of the range are moving"));
@@ -211,8 +215,8 @@ public final class MergingScan implements PagedScan {
             new KvRequest.Scan(
                 group,
                 range,
-                keysEach,
-                bytesEach,
+                keysPerGroup,
+                bytesPerGroup,
                 scan.maxValueBytes(),
                 scan.namesOnly(),
                 scan.infix(),
@@ -221,7 +225,7 @@ public final class MergingScan implements PagedScan {
       }
 
       @Override
-      public boolean counts(KvAnswer answer, long epoch) {
+      public boolean isValidAt(KvAnswer answer, long epoch) {
         return answer instanceof KvAnswer.Keys page && page.epoch() == epoch && !page.frozen();
       }
 
@@ -264,16 +268,18 @@ public final class MergingScan implements PagedScan {
      * Shortens the cursor, which callers send in URLs: returns the shortest prefix of {@code next}
      * that sorts after the last listed key.
      */
-    private ByteString shortened(ByteString next) {
+    private ByteString shortenCursor(ByteString next) {
       if (keys.isEmpty() || !scan.infix().isEmpty()) {
         return next; // a shorter cursor would lead back to the skipped keys
       }
       ByteString last = keys.getLast().name();
-      int same = 0;
-      while (same < last.size() && same < next.size() && last.byteAt(same) == next.byteAt(same)) {
-        same++;
+      int commonLength = 0;
+      while (commonLength < last.size()
+          && commonLength < next.size()
+          && last.byteAt(commonLength) == next.byteAt(commonLength)) {
+        commonLength++;
       }
-      return next.substring(0, Math.min(next.size(), same + 1));
+      return next.substring(0, Math.min(next.size(), commonLength + 1));
     }
   }
 }

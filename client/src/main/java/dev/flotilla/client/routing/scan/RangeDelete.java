@@ -52,17 +52,17 @@ public final class RangeDelete {
   private static final int WATCHED_MESSAGES_PER_SECOND = 10_000;
 
   private final KvService service;
-  private final PagedScan lists;
+  private final PagedScan scanner;
   private final RouterEnvironment.Ticker ticker;
   private final RouterEnvironment.Timer timer;
 
   public RangeDelete(
       KvService service,
-      PagedScan lists,
+      PagedScan scanner,
       RouterEnvironment.Ticker ticker,
       RouterEnvironment.Timer timer) {
     this.service = service;
-    this.lists = lists;
+    this.scanner = scanner;
     this.ticker = ticker;
     this.timer = timer;
   }
@@ -77,29 +77,30 @@ public final class RangeDelete {
    * The state of a deletion between two steps.
    *
    * @param deleted the number of existing keys deleted in all steps so far
-   * @param rest the range that is left, or null when the deletion is complete
+   * @param remaining the range that is left, or null when the deletion is complete
    * @param cause the failure of a request in the last step, or null if there was none
-   * @param prefetched the first page of {@code rest}, if the last step has already requested it
+   * @param prefetched the first page of {@code remaining}, if the last step has already requested
+   *     it
    */
   public record Progress(
       long deleted,
-      @Nullable KeyInterval rest,
+      @Nullable KeyInterval remaining,
       KvAnswer.@Nullable Failed cause,
       @Nullable CompletableFuture<KvAnswer> prefetched) {
-    public Progress(long deleted, @Nullable KeyInterval rest) {
-      this(deleted, rest, null, null);
+    public Progress(long deleted, @Nullable KeyInterval remaining) {
+      this(deleted, remaining, null, null);
     }
 
     public static Progress start(KeyInterval range) {
       return new Progress(0, range);
     }
 
-    public boolean isOver() {
-      return rest == null || cause != null;
+    public boolean isDone() {
+      return remaining == null || cause != null;
     }
 
     public Progress failed(KvAnswer.Failed request) {
-      return new Progress(deleted, rest, request, null);
+      return new Progress(deleted, remaining, request, null);
     }
 
     /**
@@ -136,7 +137,7 @@ public final class RangeDelete {
 
   private CompletableFuture<Progress> step(
       Progress before, int limit, CallOptions options, boolean prefetches) {
-    KeyInterval range = before.rest;
+    KeyInterval range = before.remaining;
     if (range == null) {
       return CompletableFuture.completedFuture(before);
     }
@@ -152,9 +153,9 @@ public final class RangeDelete {
           }
           KvAnswer.Keys page = (KvAnswer.Keys) answer;
           ByteString next = page.next();
-          KeyInterval rest = next == null ? null : range.startingAt(next);
+          KeyInterval remaining = next == null ? null : range.startingAt(next);
           CompletableFuture<KvAnswer> prefetched =
-              prefetches && rest != null ? list(rest, limit, options) : null;
+              prefetches && remaining != null ? list(remaining, limit, options) : null;
           // Below a feature level (the cluster-wide version that enables new formats) of 7, a group
           // may not report its watchers, which batches would overrun.
           boolean batches =
@@ -165,7 +166,7 @@ public final class RangeDelete {
               .thenCompose(deleted -> {
                 long total = before.deleted + deleted.keys;
                 return deleted.failure == null
-                    ? throttle(new Progress(total, rest, null, prefetched), page, startNanos)
+                    ? throttle(new Progress(total, remaining, null, prefetched), page, startNanos)
                     : CompletableFuture.completedFuture(
                         new Progress(total, range).failed(deleted.failure));
               });
@@ -173,7 +174,7 @@ public final class RangeDelete {
   }
 
   private CompletableFuture<KvAnswer> list(KeyInterval range, int limit, CallOptions options) {
-    return lists.page(KvRequest.Scan.names(range, limit), options);
+    return scanner.page(KvRequest.Scan.names(range, limit), options);
   }
 
   /** Delays the end of a step until a watcher has had the time to read its messages. */
@@ -182,7 +183,7 @@ public final class RangeDelete {
     long messages = (long) page.keys().size() * page.messagesPerDelete();
     long stepNanos = TimeUnit.SECONDS.toNanos(messages) / WATCHED_MESSAGES_PER_SECOND;
     long leftNanos = stepNanos - (ticker.nanoTime() - startNanos);
-    if (leftNanos <= 0 || after.isOver()) {
+    if (leftNanos <= 0 || after.isDone()) {
       return CompletableFuture.completedFuture(after);
     }
     CompletableFuture<Progress> delayed = new CompletableFuture<>();
@@ -190,7 +191,8 @@ public final class RangeDelete {
     return delayed;
   }
 
-  private CompletableFuture<Deleted> deleteByGroup(List<KvAnswer.Key> keys, CallOptions options) {
+  private CompletableFuture<DeleteResult> deleteByGroup(
+      List<KvAnswer.Key> keys, CallOptions options) {
     SlotTable slots = service.slots();
     Map<Integer, List<KvAnswer.Key>> byGroup = new TreeMap<>();
     for (KvAnswer.Key key : keys) {
@@ -198,9 +200,9 @@ public final class RangeDelete {
           .computeIfAbsent(slots.groupOf(Slots.of(key.name())), unused -> new ArrayList<>())
           .add(key);
     }
-    CompletableFuture<Deleted> all = CompletableFuture.completedFuture(Deleted.NONE);
-    for (List<KvAnswer.Key> ofGroup : byGroup.values()) {
-      all = all.thenCombine(delete(ofGroup, true, options), Deleted::plus);
+    CompletableFuture<DeleteResult> all = CompletableFuture.completedFuture(DeleteResult.NONE);
+    for (List<KvAnswer.Key> groupKeys : byGroup.values()) {
+      all = all.thenCombine(delete(groupKeys, true, options), DeleteResult::plus);
     }
     return all;
   }
@@ -209,7 +211,7 @@ public final class RangeDelete {
    * Deletes keys with bounded concurrency. The bound applies to batches too, because a slot
    * migration or a full disk splits them into single requests.
    */
-  private CompletableFuture<Deleted> delete(
+  private CompletableFuture<DeleteResult> delete(
       List<KvAnswer.Key> keys, boolean batches, CallOptions options) {
     List<KvRequest.Write> deletes =
         keys.stream()
@@ -221,33 +223,33 @@ public final class RangeDelete {
         batches
             ? service.executeAll(deletes, options)
             : deletes.stream().map(delete -> service.execute(delete, options)).toList();
-    List<KvAnswer.Key> rest = keys.subList(deletes.size(), keys.size());
+    List<KvAnswer.Key> remaining = keys.subList(deletes.size(), keys.size());
     return CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
         .thenCompose(ignored -> {
-          Deleted first =
+          DeleteResult first =
               answers.stream()
-                  .map(answer -> Deleted.of(answer.join()))
-                  .reduce(Deleted.NONE, Deleted::plus);
-          return rest.isEmpty() || first.failure != null
+                  .map(answer -> DeleteResult.of(answer.join()))
+                  .reduce(DeleteResult.NONE, DeleteResult::plus);
+          return remaining.isEmpty() || first.failure != null
               ? CompletableFuture.completedFuture(first)
-              : delete(rest, batches, options).thenApply(first::plus);
+              : delete(remaining, batches, options).thenApply(first::plus);
         });
   }
 
   /** The result of some deletes. A failure with an unknown outcome takes precedence over others. */
-  private record Deleted(long keys, KvAnswer.@Nullable Failed failure) {
-    static final Deleted NONE = new Deleted(0, null);
+  private record DeleteResult(long keys, KvAnswer.@Nullable Failed failure) {
+    static final DeleteResult NONE = new DeleteResult(0, null);
 
-    static Deleted of(KvAnswer answer) {
-      return new Deleted(
+    static DeleteResult of(KvAnswer answer) {
+      return new DeleteResult(
           answer instanceof KvAnswer.Written written && written.existed() ? 1 : 0,
           answer instanceof KvAnswer.Failed failed ? failed : null);
     }
 
-    Deleted plus(Deleted other) {
+    DeleteResult plus(DeleteResult other) {
       boolean otherWins =
           failure == null || (other.failure != null && other.failure.outcome().isUnknown());
-      return new Deleted(keys + other.keys, otherWins ? other.failure : failure);
+      return new DeleteResult(keys + other.keys, otherWins ? other.failure : failure);
     }
   }
 }

@@ -147,10 +147,10 @@ class DistantRollCallsTest {
   void aGroupWithoutClaimsIsKnownAsSuchFromAfar() {
     place(150, 100, 1);
     ByteString key = ByteString.copyFromUtf8("a");
-    scene.calls.isUnclaimed(key);
+    scene.calls.isUnreserved(key);
     scene.pass(200);
 
-    assertThat(scene.calls.isUnclaimed(key)).isTrue();
+    assertThat(scene.calls.isUnreserved(key)).isTrue();
   }
 
   // ---- answers out of order ----

@@ -3,7 +3,7 @@ package dev.flotilla.client.routing.cache;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.client.routing.cache.RecordCache.Standing;
+import dev.flotilla.client.routing.cache.RecordCache.State;
 import dev.flotilla.proto.kv.v1.ValueType;
 import dev.flotilla.slot.KeyHash;
 import java.util.HashMap;
@@ -16,7 +16,7 @@ class RecordCacheTest {
   private static final int GROUP = 7;
   private static final long SHARE = 1 << 20;
 
-  private record Stored(ByteString key, long stamp, Standing standing, CachedRecord record) {}
+  private record Stored(ByteString key, long stamp, State standing, CachedRecord record) {}
 
   private static ByteString key(int number) {
     return ByteString.copyFromUtf8("key-" + number);
@@ -34,7 +34,7 @@ class RecordCacheTest {
   }
 
   private static void put(RecordCache cache, ByteString key, ByteString value) {
-    cache.put(KeyHash.of(key), key, GROUP, 1, Standing.FILLED, record(value, 1));
+    cache.put(KeyHash.of(key), key, GROUP, 1, State.FILLED, record(value, 1));
   }
 
   private static long find(RecordCache cache, ByteString key) {
@@ -55,7 +55,7 @@ class RecordCacheTest {
       if (kind < 4) {
         CachedRecord record =
             kind == 0 ? CachedRecord.ABSENT : record(bytes(random.nextInt(maxValue), random), step);
-        Standing standing = random.nextBoolean() ? Standing.FILLED : Standing.GUESS;
+        State standing = random.nextBoolean() ? State.FILLED : State.SPECULATIVE;
         cache.put(hash, key, GROUP, step, standing, record);
         model.put(hash, new Stored(key, step, standing, record));
       } else if (kind == 4) {
@@ -67,9 +67,8 @@ class RecordCacheTest {
       long address = cache.find(hash, key, GROUP, 0);
       if (address != RecordCache.NONE) {
         hits += kind > 4 ? 1 : 0;
-        long stamp = cache.stamp(address);
-        Stored found =
-            new Stored(key, stamp, cache.standing(address), cache.read(address, hash, key));
+        long stamp = cache.fillNumber(address);
+        Stored found = new Stored(key, stamp, cache.state(address), cache.read(address, hash, key));
         if (!found.equals(model.get(hash))) {
           assertThat(found).as("seed %d, step %d", seed, step).isEqualTo(model.get(hash));
         }
@@ -125,7 +124,7 @@ class RecordCacheTest {
   @Test
   void aRecordBelongsToItsGroupAndItsTime() {
     RecordCache cache = new RecordCache(SHARE);
-    cache.put(5, key(1), GROUP, 10, Standing.FILLED, CachedRecord.ABSENT);
+    cache.put(5, key(1), GROUP, 10, State.FILLED, CachedRecord.ABSENT);
     assertThat(cache.find(5, key(1), GROUP, 10)).isNotEqualTo(RecordCache.NONE);
     assertThat(cache.find(5, key(1), GROUP, 11)).isEqualTo(RecordCache.NONE);
     assertThat(cache.find(5, key(1), GROUP + 1, 10)).isEqualTo(RecordCache.NONE);

@@ -282,18 +282,18 @@ class RollCallsTest {
   @Test
   void aGuessAnswersNoReadAndEndsWithTheNextChange() {
     CachedRecord guess = new CachedRecord(ValueType.VALUE_TYPE_STRING, A, 0, 2, 0, false);
-    scene.calls.remember(A, guess);
+    scene.calls.putSpeculative(A, guess);
     scene.write("a", "2");
     scene.get("b");
-    assertThat(scene.calls.guess(A)).isEqualTo(guess);
+    assertThat(scene.calls.readSpeculatively(A)).isEqualTo(guess);
     assertThat(scene.getStale("a", 0)).isEqualTo(MISSED);
     assertThat(scene.get("a")).isEqualTo("2");
 
-    scene.calls.remember(A, guess);
+    scene.calls.putSpeculative(A, guess);
     scene.write("a", "3");
     scene.pass(30);
     scene.answerAll();
-    assertThat(scene.calls.guess(A)).isNull();
+    assertThat(scene.calls.readSpeculatively(A)).isNull();
   }
 
   // ---- stale reads ----

@@ -64,7 +64,7 @@ final class RollScene implements LiveLayout, NodeConnections {
     }
 
     @Override
-    protected void found() {
+    protected void onFound() {
       result =
           IntStream.range(0, keys.size())
               .mapToObj(i -> record(i).isPresent() ? record(i).value().toStringUtf8() : "absent")
@@ -72,7 +72,7 @@ final class RollScene implements LiveLayout, NodeConnections {
     }
 
     @Override
-    protected void missed() {
+    protected void onFallback() {
       result = MISSED;
     }
   }
@@ -148,7 +148,7 @@ final class RollScene implements LiveLayout, NodeConnections {
   Read read(String... keys) {
     Read read = new Read(keys);
     if (!calls.read(read)) {
-      read.missed();
+      read.onFallback();
     }
     pass(0);
     return read;
@@ -164,9 +164,9 @@ final class RollScene implements LiveLayout, NodeConnections {
   String getStale(String key, long notBeforeNanos) {
     Read read = new Read(key);
     if (calls.readStale(read, notBeforeNanos)) {
-      read.found();
+      read.onFound();
     } else {
-      read.missed();
+      read.onFallback();
     }
     return read.result;
   }

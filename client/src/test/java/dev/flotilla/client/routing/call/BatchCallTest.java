@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.CallOptions.CallerIdentity;
+import dev.flotilla.client.routing.LatencyPhase;
 import dev.flotilla.client.routing.Layout;
-import dev.flotilla.client.routing.PartTimer;
+import dev.flotilla.client.routing.PhaseTimer;
 import dev.flotilla.client.routing.RouterOptions;
-import dev.flotilla.client.routing.TimePart;
 import dev.flotilla.client.routing.call.FakeNodes.Asked;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvAnswer.OutcomeCode;
@@ -206,7 +206,7 @@ class BatchCallTest extends RouterScene {
   }
 
   private CompletableFuture<KvAnswer> executeCombined(KvRequest write) {
-    PartTimer timer = new PartTimer(TimePart.QUEUED, time.nanoTime());
+    PhaseTimer timer = new PhaseTimer(LatencyPhase.QUEUED, time.nanoTime());
     return router.executeCombined((KvRequest.Write) write, timer);
   }
 }

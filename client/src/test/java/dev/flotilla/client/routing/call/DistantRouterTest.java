@@ -28,7 +28,7 @@ final class DistantRouterTest extends RouterScene {
   void placeNodes() {
     nodes.place(FAR, 150, 100, 1);
     nodes.lead(GROUP, 1, 1);
-    router.whileUnreachable(() -> unreachable++);
+    router.setUnreachableAction(() -> unreachable++);
   }
 
   private void pass(long millis) {

@@ -70,8 +70,8 @@ final class MembersTest extends RouterScene {
   void aHintWithoutAnAddressToANodeNobodyKnowsIsNoHelp() {
     GroupMembership members =
         new GroupMembership(List.of(new GroupView.Member(1, address(1))), () -> {});
-    members.admit(9, "");
-    members.admit(8, "not an address");
+    members.addHintedLeader(9, "");
+    members.addHintedLeader(8, "not an address");
     assertThat(members.has(9)).isFalse();
     assertThat(members.has(8)).isFalse();
     assertThat(members.allKnown()).hasSize(1);
@@ -145,7 +145,7 @@ final class MembersTest extends RouterScene {
     GroupMembership members =
         new GroupMembership(List.of(new GroupView.Member(1, address(1))), () -> {});
     for (int node = 2; node < 1_000; node++) {
-      members.admit(node, address(node));
+      members.addHintedLeader(node, address(node));
     }
     assertThat(members.members()).extracting(GroupView.Member::node).containsExactly(1, 999);
   }

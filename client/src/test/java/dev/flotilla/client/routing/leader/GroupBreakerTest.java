@@ -17,7 +17,7 @@ final class GroupBreakerTest {
   void openIt() {
     breaker = new GroupBreaker("g1", () -> nowNanos);
     for (int i = 0; i < GroupBreaker.WINDOW; i++) {
-      if (breaker.permits()) {
+      if (breaker.tryAcquire()) {
         breaker.failed(LONG_WAIT);
       }
     }
@@ -25,9 +25,9 @@ final class GroupBreakerTest {
 
   @Test
   void anOpenBreakerRefusesUntilItsTimeIsOver() {
-    assertThat(breaker.permits()).isFalse();
+    assertThat(breaker.tryAcquire()).isFalse();
     pass(GroupBreaker.OPEN_TIME);
-    assertThat(breaker.permits()).isTrue();
+    assertThat(breaker.tryAcquire()).isTrue();
   }
 
   @Test
@@ -51,10 +51,10 @@ final class GroupBreakerTest {
   void aFailoverIsNoReasonToRefuse() {
     GroupBreaker closed = new GroupBreaker("g1", () -> nowNanos);
     for (int i = 0; i < GroupBreaker.WINDOW; i++) {
-      assertThat(closed.permits()).isTrue();
+      assertThat(closed.tryAcquire()).isTrue();
       closed.failed(GroupBreaker.TIMEOUT.toNanos() - 1);
     }
-    assertThat(closed.permits()).isTrue();
+    assertThat(closed.tryAcquire()).isTrue();
   }
 
   private void pass(Duration time) {
@@ -64,7 +64,7 @@ final class GroupBreakerTest {
   private int permitted(int asked) {
     int permitted = 0;
     for (int i = 0; i < asked; i++) {
-      permitted += breaker.permits() ? 1 : 0;
+      permitted += breaker.tryAcquire() ? 1 : 0;
     }
     return permitted;
   }

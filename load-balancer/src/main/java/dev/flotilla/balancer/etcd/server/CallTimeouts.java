@@ -1,6 +1,6 @@
 package dev.flotilla.balancer.etcd.server;
 
-import dev.flotilla.balancer.etcd.SmallCall;
+import dev.flotilla.balancer.etcd.FastPathCall;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.Http2Connection;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
@@ -28,27 +28,27 @@ final class CallTimeouts {
   private static final long GRACE_MILLIS = 250;
 
   private final Http2ConnectionHandler grpc;
-  private final Http2FrameListener calls;
-  private final GrpcFrames answers;
-  private final Http2Connection.PropertyKey timer;
+  private final Http2FrameListener grpcListener;
+  private final GrpcFrames frames;
+  private final Http2Connection.PropertyKey timerKey;
 
   /**
    * Creates the timeout handler of one connection.
    *
-   * @param calls grpc-java's own frame listener
+   * @param grpcListener grpc-java's own frame listener
    */
-  CallTimeouts(Http2ConnectionHandler grpc, Http2FrameListener calls, GrpcFrames answers) {
+  CallTimeouts(Http2ConnectionHandler grpc, Http2FrameListener grpcListener, GrpcFrames frames) {
     this.grpc = grpc;
-    this.calls = calls;
-    this.answers = answers;
-    this.timer = grpc.connection().newKey();
+    this.grpcListener = grpcListener;
+    this.frames = frames;
+    this.timerKey = grpc.connection().newKey();
   }
 
   /**
    * Parses a {@code grpc-timeout} value of up to eight digits and a unit. Returns -1 for any other
    * text.
    */
-  static long nanos(@Nullable CharSequence timeout) {
+  static long parseNanos(@Nullable CharSequence timeout) {
     if (timeout == null || timeout.length() < 2 || timeout.length() > MAX_DIGITS + 1) {
       return -1;
     }
@@ -77,8 +77,8 @@ final class CallTimeouts {
    * grpc-java receives the headers.
    */
   void start(ChannelHandlerContext context, Http2Stream stream, Http2Headers headers) {
-    long nanos = nanos(headers.get(HEADER));
-    if (nanos < 0 || stream.getProperty(timer) != null) {
+    long nanos = parseNanos(headers.get(HEADER));
+    if (nanos < 0 || stream.getProperty(timerKey) != null) {
       return;
     }
     long millis = TimeUnit.NANOSECONDS.toMillis(nanos) + GRACE_MILLIS;
@@ -87,12 +87,12 @@ final class CallTimeouts {
       headers.add(HEADER, new AsciiString(millis + "m"));
     }
     stream.setProperty(
-        timer,
-        context.executor().schedule(() -> end(context, stream), nanos, TimeUnit.NANOSECONDS));
+        timerKey,
+        context.executor().schedule(() -> onTimeout(context, stream), nanos, TimeUnit.NANOSECONDS));
   }
 
-  void closed(Http2Stream stream) {
-    Future<?> scheduled = stream.removeProperty(timer);
+  void onStreamClosed(Http2Stream stream) {
+    Future<?> scheduled = stream.removeProperty(timerKey);
     if (scheduled != null) {
       scheduled.cancel(false);
     }
@@ -102,20 +102,20 @@ final class CallTimeouts {
    * Fails a call that has timed out. If flow control is holding back data, the trailers could not
    * overtake it, so the stream is left for grpc-java to reset.
    */
-  private void end(ChannelHandlerContext context, Http2Stream stream) {
+  private void onTimeout(ChannelHandlerContext context, Http2Stream stream) {
     if (!stream.state().localSideOpen()
         || stream.isResetSent()
         || grpc.encoder().flowController().hasFlowControlled(stream)) {
       return;
     }
     try {
-      calls.onRstStreamRead(context, stream.id(), Http2Error.CANCEL.code());
+      grpcListener.onRstStreamRead(context, stream.id(), Http2Error.CANCEL.code());
     } catch (Http2Exception e) {
       grpc.onError(context, false, e);
       return;
     }
     boolean clientStillSends = stream.state() == Http2Stream.State.OPEN;
-    answers.fail(context, stream, SmallCall.TOO_LATE);
+    frames.fail(context, stream, FastPathCall.DEADLINE_EXCEEDED);
     if (clientStillSends) {
       var _ =
           grpc.resetStream(context, stream.id(), Http2Error.NO_ERROR.code(), context.newPromise());

@@ -1,8 +1,8 @@
 package dev.flotilla.balancer.etcd.server;
 
-import dev.flotilla.balancer.etcd.Admission;
+import dev.flotilla.balancer.admission.AdmissionControl;
+import dev.flotilla.balancer.etcd.AdmissionInterceptor;
 import dev.flotilla.balancer.etcd.EtcdServices;
-import dev.flotilla.balancer.gate.Gate;
 import dev.flotilla.balancer.http.HttpConnections;
 import dev.flotilla.balancer.http.HttpOptions;
 import dev.flotilla.balancer.http.Routes;
@@ -57,12 +57,12 @@ public final class EtcdServer implements AutoCloseable {
 
   private final Server grpc;
   private final HttpConnections http;
-  private final Duration drain;
+  private final Duration drainTimeout;
 
-  private EtcdServer(Server grpc, HttpConnections http, Duration drain) {
+  private EtcdServer(Server grpc, HttpConnections http, Duration drainTimeout) {
     this.grpc = grpc;
     this.http = http;
-    this.drain = drain;
+    this.drainTimeout = drainTimeout;
   }
 
   /**
@@ -76,26 +76,27 @@ public final class EtcdServer implements AutoCloseable {
       HttpOptions options,
       EtcdServices etcd,
       List<ServerServiceDefinition> services,
-      Gate gate,
+      AdmissionControl admission,
       Network network,
       MeterRegistry registry)
       throws IOException {
     List<Route> routes = new ArrayList<>(StatusEndpoints.routes(etcd));
     routes.addAll(JsonGateway.routes(services));
     HttpConnections http =
-        new HttpConnections(options, new Routes(routes, JsonErrors::of), gate, registry);
+        new HttpConnections(options, new Routes(routes, JsonErrors::of), admission, registry);
     Credentials credentials = options.credentials();
     // Prefers HTTP/1.1: gRPC clients offer only HTTP/2, and clients that offer both (curl) send
     // JSON.
     SslContext tls = credentials == null ? null : credentials.forPublicServer("http/1.1", "h2");
-    Admission admission = new Admission(gate);
-    CallHead.Reader heads = new CallHead.Reader(etcd.smallMethods(), gate.access());
-    FirstBytes.FrameListener direct =
-        (grpc, channel) -> DirectCalls.install(grpc, channel, heads, admission);
+    AdmissionInterceptor interceptor = new AdmissionInterceptor(admission);
+    FastPathHeaders.Reader headerReader =
+        new FastPathHeaders.Reader(etcd.fastPathMethods(), admission.access());
+    ProtocolDetector.FrameListener fastPath =
+        (grpc, channel) -> GrpcFastPath.install(grpc, channel, headerReader, interceptor);
     NettyServerBuilder builder =
         network
             .serverBuilder(new InetSocketAddress(options.host(), options.port()))
-            .protocolNegotiator(FirstBytes.negotiator(http, direct, tls))
+            .protocolNegotiator(ProtocolDetector.negotiator(http, fastPath, tls))
             .handshakeTimeout(FIRST_BYTES_SECONDS, TimeUnit.SECONDS)
             .maxInboundMessageSize(MAX_MESSAGE_BYTES)
             // No compression, as in etcd: a megabyte of gzip keeps an event loop busy for seconds.
@@ -105,9 +106,9 @@ public final class EtcdServer implements AutoCloseable {
             .maxRstFramesPerWindow(MAX_RESETS, RESET_WINDOW_SECONDS)
             .keepAliveTime(PING_SECONDS, TimeUnit.SECONDS)
             .keepAliveTimeout(PING_SECONDS, TimeUnit.SECONDS)
-            .intercept(admission)
-            .intercept(new AwaitJwtKeys(gate.access(), network));
-    services.stream().map(SmallRequests::limit).forEach(builder::addService);
+            .intercept(interceptor)
+            .intercept(new JwtKeyRefreshInterceptor(admission.access(), network));
+    services.stream().map(SizeLimitedMarshaller::limit).forEach(builder::addService);
     try {
       return new EtcdServer(builder.build().start(), http, options.drain());
     } catch (IOException e) {
@@ -129,7 +130,7 @@ public final class EtcdServer implements AutoCloseable {
     grpc.shutdown();
     http.close();
     try {
-      grpc.awaitTermination(drain.toNanos(), TimeUnit.NANOSECONDS);
+      grpc.awaitTermination(drainTimeout.toNanos(), TimeUnit.NANOSECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

@@ -36,15 +36,15 @@ final class GrpcFrames {
 
   private static final AsciiString STATUS = AsciiString.cached("grpc-status");
   private static final AsciiString MESSAGE = AsciiString.cached("grpc-message");
-  private static final Http2Headers HEAD =
+  private static final Http2Headers RESPONSE_HEADERS =
       ReadOnlyHttp2Headers.serverHeaders(
           false, HttpResponseStatus.OK.codeAsText(), HttpHeaderNames.CONTENT_TYPE, CONTENT_TYPE);
-  private static final Http2Headers OK =
+  private static final Http2Headers OK_TRAILERS =
       ReadOnlyHttp2Headers.trailers(false, STATUS, AsciiString.cached("0"));
 
   private final Http2ConnectionEncoder encoder;
   private final Channel channel;
-  private boolean flushDue;
+  private boolean flushScheduled;
 
   GrpcFrames(Http2ConnectionEncoder encoder, Channel channel) {
     this.encoder = encoder;
@@ -67,35 +67,35 @@ final class GrpcFrames {
    * Writes a call's response and trailers. All responses of one event-loop iteration share a single
    * flush.
    *
-   * @param answer the response, or null if the call has failed with {@code status}
+   * @param response the response, or null if the call has failed with {@code status}
    */
   ChannelFuture write(
-      ChannelHandlerContext context, int stream, @Nullable MessageLite answer, Status status) {
-    if (answer != null) {
-      encoder.writeHeaders(context, stream, HEAD, 0, false, context.newPromise());
-      encoder.writeData(context, stream, withPrefix(answer), 0, false, context.newPromise());
+      ChannelHandlerContext context, int stream, @Nullable MessageLite response, Status status) {
+    if (response != null) {
+      encoder.writeHeaders(context, stream, RESPONSE_HEADERS, 0, false, context.newPromise());
+      encoder.writeData(context, stream, withPrefix(response), 0, false, context.newPromise());
     }
-    return end(context, stream, answer == null ? failure(HEAD, status) : OK);
+    return end(context, stream, response == null ? failure(RESPONSE_HEADERS, status) : OK_TRAILERS);
   }
 
   /** Fails a call whose response headers may already have been sent. */
   void fail(ChannelHandlerContext context, Http2Stream stream, Status status) {
-    Http2Headers head = stream.isHeadersSent() ? EmptyHttp2Headers.INSTANCE : HEAD;
+    Http2Headers head = stream.isHeadersSent() ? EmptyHttp2Headers.INSTANCE : RESPONSE_HEADERS;
     var _ = end(context, stream.id(), failure(head, status));
   }
 
-  private ChannelFuture end(ChannelHandlerContext context, int stream, Http2Headers last) {
+  private ChannelFuture end(ChannelHandlerContext context, int stream, Http2Headers trailers) {
     ChannelFuture written =
-        encoder.writeHeaders(context, stream, last, 0, true, context.newPromise());
-    if (!flushDue) {
-      flushDue = true;
+        encoder.writeHeaders(context, stream, trailers, 0, true, context.newPromise());
+    if (!flushScheduled) {
+      flushScheduled = true;
       channel.eventLoop().execute(this::flush);
     }
     return written;
   }
 
   private void flush() {
-    flushDue = false;
+    flushScheduled = false;
     channel.flush();
   }
 

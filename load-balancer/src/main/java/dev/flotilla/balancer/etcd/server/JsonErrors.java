@@ -26,7 +26,7 @@ final class JsonErrors {
   }
 
   /** Returns the JSON error of a server-streaming call. */
-  static ObjectNode inStream(Status status) {
+  static ObjectNode streamError(Status status) {
     int httpStatus = httpStatus(status.getCode());
     ObjectNode error = JsonBody.object();
     error
@@ -39,7 +39,7 @@ final class JsonErrors {
   }
 
   static WebResponse streamResponse(Status status) {
-    return WebResponse.json(httpStatus(status.getCode()), inStream(status));
+    return WebResponse.json(httpStatus(status.getCode()), streamError(status));
   }
 
   /** Converts an error raised by the HTTP server. */

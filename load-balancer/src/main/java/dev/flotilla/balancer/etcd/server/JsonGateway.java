@@ -1,10 +1,10 @@
 package dev.flotilla.balancer.etcd.server;
 
 import com.google.protobuf.Message;
-import dev.flotilla.balancer.etcd.Admission;
-import dev.flotilla.balancer.etcd.MethodLevels;
-import dev.flotilla.balancer.etcd.SmallCall;
-import dev.flotilla.balancer.gate.RequestKind;
+import dev.flotilla.balancer.admission.RequestKind;
+import dev.flotilla.balancer.etcd.AdmissionInterceptor;
+import dev.flotilla.balancer.etcd.FastPathCall;
+import dev.flotilla.balancer.etcd.MethodPrivileges;
 import dev.flotilla.balancer.http.Handler;
 import dev.flotilla.balancer.http.Routes.Route;
 import dev.flotilla.balancer.http.WebRequest;
@@ -49,11 +49,11 @@ final class JsonGateway {
               methods.get(path.getValue().getFullMethodName());
       if (method != null) {
         Message empty = method.getMethodDescriptor().parseRequest(InputStream.nullInputStream());
-        Handler.Async handler = request -> answer(method, empty, request);
+        Handler.Async handler = request -> handle(method, empty, request);
         for (String prefix : JsonPaths.PREFIXES) {
           routes.add(
               Route.data("POST", prefix + path.getKey(), MAX_BODY_BYTES, handler)
-                  .withLevel(MethodLevels.of(path.getValue()))
+                  .withLevel(MethodPrivileges.of(path.getValue()))
                   .withErrors(JsonErrors::of));
         }
       }
@@ -61,16 +61,16 @@ final class JsonGateway {
     return routes;
   }
 
-  private static CompletableFuture<WebResponse> answer(
+  private static CompletableFuture<WebResponse> handle(
       ServerMethodDefinition<Message, Message> definition, Message empty, WebRequest request) {
-    boolean manyRequests = !definition.getMethodDescriptor().getType().clientSendsOneMessage();
+    boolean clientStreaming = !definition.getMethodDescriptor().getType().clientSendsOneMessage();
     List<Message> messages;
     try {
-      messages = JsonMessages.read(request.body(), empty, manyRequests ? Integer.MAX_VALUE : 1);
+      messages = JsonMessages.read(request.body(), empty, clientStreaming ? Integer.MAX_VALUE : 1);
     } catch (JsonMessages.MalformedException e) {
-      return refuse(manyRequests ? Status.UNKNOWN : Status.INVALID_ARGUMENT, e.getMessage());
+      return refuse(clientStreaming ? Status.UNKNOWN : Status.INVALID_ARGUMENT, e.getMessage());
     }
-    if (messages.isEmpty() && !manyRequests) {
+    if (messages.isEmpty() && !clientStreaming) {
       messages = List.of(empty);
     }
     for (Message message : messages) {
@@ -93,38 +93,43 @@ final class JsonGateway {
       WebRequest request) {
     MethodDescriptor<Message, Message> method = definition.getMethodDescriptor();
     // Over HTTP a keep-alive call is short-lived: it ends after its last response.
-    boolean waits = Admission.waits(method) && !method.equals(LeaseGrpc.getLeaseKeepAliveMethod());
-    if (waits && !request.permit().countAs(RequestKind.WAITING)) {
-      return CompletableFuture.completedFuture(JsonErrors.response(Admission.REFUSED));
+    boolean longLived =
+        AdmissionInterceptor.isLongLived(method)
+            && !method.equals(LeaseGrpc.getLeaseKeepAliveMethod());
+    if (longLived && !request.permit().countAs(RequestKind.WAITING)) {
+      return CompletableFuture.completedFuture(
+          JsonErrors.response(AdmissionInterceptor.TOO_MANY_REQUESTS));
     }
-    JsonAnswers answers =
-        method.getType().serverSendsOneMessage() ? new JsonAnswers.One() : new JsonAnswers.Many();
+    JsonResponseWriter writer =
+        method.getType().serverSendsOneMessage()
+            ? new JsonResponseWriter.Unary()
+            : new JsonResponseWriter.Streaming();
     Context context =
-        Admission.context(
-            Context.ROOT.withValue(Admission.IN_JSON, true),
+        AdmissionInterceptor.context(
+            Context.ROOT.withValue(AdmissionInterceptor.IN_JSON, true),
             request.permit(),
             request.header("Grpc-Metadata-hasleader"));
-    LocalCall call = new LocalCall(method, messages, context.withCancellation(), answers);
-    if (waits || method.equals(MaintenanceGrpc.getSnapshotMethod())) {
-      request.onHangUp(() -> {
+    LocalCall call = new LocalCall(method, messages, context.withCancellation(), writer);
+    if (longLived || method.equals(MaintenanceGrpc.getSnapshotMethod())) {
+      request.onDisconnect(() -> {
         call.cancel();
-        answers.abandon();
+        writer.abandon();
       });
     }
     call.start(definition.getServerCallHandler());
-    long timeoutNanos = CallTimeouts.nanos(request.header("Grpc-Timeout"));
+    long timeoutNanos = CallTimeouts.parseNanos(request.header("Grpc-Timeout"));
     if (timeoutNanos >= 0 && method.getType().serverSendsOneMessage()) {
-      WebResponse tooLate = JsonErrors.response(SmallCall.TOO_LATE);
-      return answers
+      WebResponse timeoutResponse = JsonErrors.response(FastPathCall.DEADLINE_EXCEEDED);
+      return writer
           .response
-          .completeOnTimeout(tooLate, timeoutNanos, TimeUnit.NANOSECONDS)
+          .completeOnTimeout(timeoutResponse, timeoutNanos, TimeUnit.NANOSECONDS)
           .thenApply(response -> {
-            if (response.equals(tooLate)) {
+            if (response.equals(timeoutResponse)) {
               call.cancel();
             }
             return response;
           });
     }
-    return answers.response;
+    return writer.response;
   }
 }

@@ -23,15 +23,16 @@ final class LocalCall extends ServerCall<Message, Message> {
 
   private final MethodDescriptor<Message, Message> method;
   private final Iterator<Message> requests;
-  private final JsonAnswers answers;
+  private final JsonResponseWriter writer;
   private final Context.CancellableContext context;
 
   /** Serialises the callbacks to the service. */
-  private final SynchronizationContext events = new SynchronizationContext(this::failed);
+  private final SynchronizationContext events =
+      new SynchronizationContext(this::onUncaughtException);
 
   // Accessed only by tasks on the synchronization context.
   private Listener<Message> service = new Listener<>() {};
-  private int wanted;
+  private int requestedMessages;
   private boolean halfClosed;
 
   private volatile boolean ended;
@@ -46,12 +47,12 @@ final class LocalCall extends ServerCall<Message, Message> {
       MethodDescriptor<Message, Message> method,
       List<Message> requests,
       Context.CancellableContext context,
-      JsonAnswers answers) {
+      JsonResponseWriter writer) {
     this.method = method;
     this.requests = requests.iterator();
     this.context = context;
-    this.answers = answers;
-    answers.onReady(this::ready);
+    this.writer = writer;
+    writer.onReady(this::notifyReady);
   }
 
   void start(ServerCallHandler<Message, Message> handler) {
@@ -77,7 +78,7 @@ final class LocalCall extends ServerCall<Message, Message> {
     return !ended && !cancelled;
   }
 
-  private void ready() {
+  private void notifyReady() {
     events.execute(() -> {
       if (isOpen()) {
         service.onReady();
@@ -88,14 +89,14 @@ final class LocalCall extends ServerCall<Message, Message> {
   @Override
   public void request(int messages) {
     events.execute(() -> {
-      wanted += messages;
+      requestedMessages += messages;
       deliver();
     });
   }
 
   private void deliver() {
-    while (isOpen() && wanted > 0 && requests.hasNext()) {
-      wanted--;
+    while (isOpen() && requestedMessages > 0 && requests.hasNext()) {
+      requestedMessages--;
       service.onMessage(requests.next());
     }
     if (isOpen() && !halfClosed && !requests.hasNext()) {
@@ -106,7 +107,7 @@ final class LocalCall extends ServerCall<Message, Message> {
 
   @Override
   public boolean isReady() {
-    return isOpen() && answers.isReady();
+    return isOpen() && writer.isReady();
   }
 
   @Override
@@ -115,7 +116,7 @@ final class LocalCall extends ServerCall<Message, Message> {
   @Override
   public void sendMessage(Message message) {
     if (isOpen()) {
-      answers.message(message);
+      writer.writeMessage(message);
     }
   }
 
@@ -125,14 +126,14 @@ final class LocalCall extends ServerCall<Message, Message> {
       return;
     }
     ended = true;
-    answers.end(status);
+    writer.end(status);
     events.execute(() -> {
       service.onComplete();
       context.cancel(null);
     });
   }
 
-  private void failed(Thread thread, Throwable cause) {
+  private void onUncaughtException(Thread thread, Throwable cause) {
     log.error("{} failed unexpectedly", method.getFullMethodName(), cause);
     close(Status.INTERNAL.withDescription("an unexpected error happened"), new Metadata());
   }

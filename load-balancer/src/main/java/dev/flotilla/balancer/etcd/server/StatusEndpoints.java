@@ -1,6 +1,6 @@
 package dev.flotilla.balancer.etcd.server;
 
-import dev.flotilla.balancer.access.Level;
+import dev.flotilla.balancer.access.Privilege;
 import dev.flotilla.balancer.etcd.EtcdServices;
 import dev.flotilla.balancer.http.Handler;
 import dev.flotilla.balancer.http.JsonBody;
@@ -18,20 +18,20 @@ final class StatusEndpoints {
 
   static List<Route> routes(EtcdServices etcd) {
     return List.of(
-        page("/health", Level.ANYONE, request -> health(etcd, request)),
+        getRoute("/health", Privilege.ANYONE, request -> health(etcd, request)),
         // Liveness ignores the nodes, because restarting a stateless balancer cannot fix their
         // problems.
-        page(
+        getRoute(
             "/livez",
-            Level.ANYONE,
+            Privilege.ANYONE,
             _ -> CompletableFuture.completedFuture(WebResponse.text(200, "ok\n"))),
-        page("/readyz", Level.ANYONE, request -> ready(etcd, request)),
-        page("/version", Level.ANYONE, _ -> version()),
-        page("/metrics", Level.OBSERVE, _ -> metrics(etcd)));
+        getRoute("/readyz", Privilege.ANYONE, request -> ready(etcd, request)),
+        getRoute("/version", Privilege.ANYONE, _ -> version()),
+        getRoute("/metrics", Privilege.OBSERVE, _ -> metrics(etcd)));
   }
 
-  private static Route page(String path, Level level, Handler.Async handler) {
-    return new Route("GET", path, 0, false, level, handler, JsonErrors::of);
+  private static Route getRoute(String path, Privilege privilege, Handler.Async handler) {
+    return new Route("GET", path, 0, false, privilege, handler, JsonErrors::of);
   }
 
   /**
@@ -39,10 +39,12 @@ final class StatusEndpoints {
    * leader.
    */
   private static CompletableFuture<WebResponse> health(EtcdServices etcd, WebRequest request) {
-    if (etcd.isDiskFull() && !has(request, "exclude=NOSPACE")) {
+    if (etcd.isDiskFull() && !hasParameter(request, "exclude=NOSPACE")) {
       return CompletableFuture.completedFuture(unhealthy("ALARM NOSPACE"));
     }
-    return (has(request, "serializable=true") ? etcd.answersStaleReads() : etcd.isHealthy())
+    return (hasParameter(request, "serializable=true")
+            ? etcd.answersStaleReads()
+            : etcd.isHealthy())
         .thenApply(healthy ->
             healthy ? WebResponse.text(200, "{\"health\":\"true\"}") : unhealthy("RAFT NO LEADER"));
   }
@@ -52,7 +54,7 @@ final class StatusEndpoints {
   }
 
   private static CompletableFuture<WebResponse> ready(EtcdServices etcd, WebRequest request) {
-    boolean stale = has(request, "exclude=linearizable_read");
+    boolean stale = hasParameter(request, "exclude=linearizable_read");
     return (stale ? etcd.answersStaleReads() : etcd.isHealthy())
         .thenApply(ready ->
             ready
@@ -65,7 +67,7 @@ final class StatusEndpoints {
    * Returns whether the query contains this {@code name=value} pair. Repeated and unknown
    * parameters are tolerated.
    */
-  private static boolean has(WebRequest request, String parameter) {
+  private static boolean hasParameter(WebRequest request, String parameter) {
     return ("&" + request.query() + "&").contains("&" + parameter + "&");
   }
 

@@ -5,7 +5,7 @@
  * by the same services.
  *
  * <p>Puts, single-key reads and transactions on single keys bypass grpc-java if they are small and
- * arrive in one piece. {@code DirectCalls} serves them directly from their HTTP/2 frames, with the
+ * arrive in one piece. {@code GrpcFastPath} serves them directly from their HTTP/2 frames, with the
  * same admission control and handlers. For a read, this saves about a quarter of the balancer's CPU
  * time.
  *

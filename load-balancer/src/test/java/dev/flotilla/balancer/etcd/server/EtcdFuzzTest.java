@@ -2,12 +2,12 @@ package dev.flotilla.balancer.etcd.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.balancer.admission.AdmissionControl;
+import dev.flotilla.balancer.admission.NoGroups;
+import dev.flotilla.balancer.admission.TestGates;
 import dev.flotilla.balancer.etcd.EtcdServices;
 import dev.flotilla.balancer.etcd.FakeHostCluster;
 import dev.flotilla.balancer.etcd.LocalKeyspace;
-import dev.flotilla.balancer.gate.Gate;
-import dev.flotilla.balancer.gate.NoGroups;
-import dev.flotilla.balancer.gate.TestGates;
 import dev.flotilla.balancer.http.Routes;
 import dev.flotilla.balancer.http.TestConnection;
 import dev.flotilla.client.routing.RouterEnvironment;
@@ -32,7 +32,7 @@ final class EtcdFuzzTest {
 
   private final Network network = new Network(1);
   private final SimpleMeterRegistry meters = new SimpleMeterRegistry();
-  private final Gate gate = TestGates.open(new NoGroups(), TestGates.LIMITS, meters);
+  private final AdmissionControl gate = TestGates.open(new NoGroups(), TestGates.LIMITS, meters);
 
   @AfterEach
   void close() {

@@ -2,13 +2,13 @@ package dev.flotilla.balancer.etcd.server;
 
 import dev.flotilla.balancer.access.AccessControl;
 import dev.flotilla.balancer.access.AccessSource;
+import dev.flotilla.balancer.admission.AdmissionControl;
+import dev.flotilla.balancer.admission.AuditTrail;
+import dev.flotilla.balancer.admission.NoGroups;
+import dev.flotilla.balancer.admission.TestGates;
 import dev.flotilla.balancer.etcd.EtcdServices;
 import dev.flotilla.balancer.etcd.FakeHostCluster;
 import dev.flotilla.balancer.etcd.LocalKeyspace;
-import dev.flotilla.balancer.gate.AuditTrail;
-import dev.flotilla.balancer.gate.Gate;
-import dev.flotilla.balancer.gate.NoGroups;
-import dev.flotilla.balancer.gate.TestGates;
 import dev.flotilla.balancer.http.HttpOptions;
 import dev.flotilla.client.connection.ThreadTimer;
 import dev.flotilla.client.routing.RouterEnvironment;
@@ -30,7 +30,7 @@ public final class EtcdPort implements AutoCloseable {
   final SimpleMeterRegistry registry = new SimpleMeterRegistry();
   private final Network network = new Network(1);
   private final ThreadTimer timer = new ThreadTimer("test-timer");
-  private final Gate gate;
+  private final AdmissionControl gate;
   private final EtcdServices services;
   private final EtcdServer server;
 
@@ -47,7 +47,7 @@ public final class EtcdPort implements AutoCloseable {
 
   EtcdPort(AccessControl access, BindableService... replacements) {
     this.gate =
-        new Gate(
+        new AdmissionControl(
             new NoGroups(),
             TestGates.LIMITS,
             access,

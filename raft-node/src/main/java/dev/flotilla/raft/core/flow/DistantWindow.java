@@ -11,7 +11,7 @@ package dev.flotilla.raft.core.flow;
  */
 public final class DistantWindow {
   public static final int MIN_BYTES = 128 << 10;
-  private static final long QUEUE_NANOS = 100_000_000L;
+  private static final long MAX_QUEUE_DELAY_NANOS = 100_000_000L;
 
   private long bytes = MIN_BYTES;
 
@@ -22,15 +22,15 @@ public final class DistantWindow {
   /**
    * Updates the window when a message is acknowledged.
    *
-   * @param unansweredBytes the bytes in flight when the message was sent, including the message
+   * @param inflightBytes the bytes in flight when the message was sent, including the message
    *     itself
    */
-  public void answered(long unansweredBytes, long tookNanos, long roundTripNanos) {
-    long allowedNanos = roundTripNanos + QUEUE_NANOS;
-    double share = (double) allowedNanos / Math.max(tookNanos, roundTripNanos);
-    long fitting = MIN_BYTES + (long) (unansweredBytes * share);
+  public void onAck(long inflightBytes, long latencyNanos, long roundTripNanos) {
+    long allowedNanos = roundTripNanos + MAX_QUEUE_DELAY_NANOS;
+    double ratio = (double) allowedNanos / Math.max(latencyNanos, roundTripNanos);
+    long estimate = MIN_BYTES + (long) (inflightBytes * ratio);
     // A timely acknowledgement of a few bytes does not show that more would have been late.
-    bytes = tookNanos <= allowedNanos ? Math.max(bytes, fitting) : fitting;
+    bytes = latencyNanos <= allowedNanos ? Math.max(bytes, estimate) : estimate;
   }
 
   /** Shrinks the window to its minimum, because the link's capacity is unknown after a loss. */

@@ -24,16 +24,16 @@ public final class Inflights {
   /**
    * An append in flight.
    *
-   * @param unansweredBytes the bytes in flight when the append was sent, including its own
+   * @param inflightBytes the bytes in flight when the append was sent, including its own
    */
-  private record Sent(long lastIndex, int bytes, long round, long atNanos, long unansweredBytes) {}
+  private record Sent(long lastIndex, int bytes, long round, long atNanos, long inflightBytes) {}
 
   private final int maxAppends;
   private final long maxBytes;
   private final ArrayDeque<Sent> appends = new ArrayDeque<>();
   private final DistantWindow distantWindow = new DistantWindow();
   private long bytes;
-  private long distanceNanos;
+  private long rttNanos;
 
   public Inflights(int maxAppends, long maxBytes) {
     this.maxAppends = maxAppends;
@@ -41,24 +41,24 @@ public final class Inflights {
   }
 
   /** Sets the round-trip time, which is 0 unless the follower is distant. */
-  public void setDistance(long roundTripNanos) {
-    distanceNanos = roundTripNanos;
+  public void setRoundTrip(long roundTripNanos) {
+    rttNanos = roundTripNanos;
   }
 
   public boolean isDistant() {
-    return distanceNanos > 0;
+    return rttNanos > 0;
   }
 
   public boolean isFull() {
     long limit = isDistant() ? DISTANT_APPENDS_FACTOR * maxAppends : maxAppends;
-    return appends.size() >= limit || bytes >= maxBytes || room() <= 0;
+    return appends.size() >= limit || bytes >= maxBytes || availableBytes() <= 0;
   }
 
   /**
    * Returns how many more bytes the congestion window allows. The first entry of an append may
    * exceed this limit.
    */
-  public long room() {
+  public long availableBytes() {
     return isDistant() ? distantWindow.bytes() - bytes : Long.MAX_VALUE;
   }
 
@@ -66,7 +66,7 @@ public final class Inflights {
     return appends.size();
   }
 
-  public void sent(long lastIndex, int appendBytes, long round, long nowNanos) {
+  public void add(long lastIndex, int appendBytes, long round, long nowNanos) {
     if (isFull()) {
       throw new IllegalStateException("append sent beyond a full window");
     }
@@ -75,12 +75,12 @@ public final class Inflights {
   }
 
   /** Removes every append that ends at or before {@code matchIndex}. */
-  public void acknowledged(long matchIndex, long nowNanos) {
+  public void acknowledge(long matchIndex, long nowNanos) {
     while (!appends.isEmpty() && appends.getFirst().lastIndex <= matchIndex) {
       Sent sent = appends.removeFirst();
       bytes -= sent.bytes;
       if (isDistant()) {
-        distantWindow.answered(sent.unansweredBytes, nowNanos - sent.atNanos, distanceNanos);
+        distantWindow.onAck(sent.inflightBytes, nowNanos - sent.atNanos, rttNanos);
       }
     }
   }

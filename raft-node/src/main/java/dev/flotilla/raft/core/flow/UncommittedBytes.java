@@ -27,7 +27,7 @@ public final class UncommittedBytes {
     return total;
   }
 
-  public void appended(int bytes) {
+  public void onAppended(int bytes) {
     if (count == sizes.length) {
       int[] bigger = new int[2 * count];
       for (int i = 0; i < count; i++) {
@@ -41,7 +41,7 @@ public final class UncommittedBytes {
     total += bytes;
   }
 
-  public void committed(long index) {
+  public void onCommitted(long index) {
     while (count > 0 && first <= index) {
       total -= sizes[head];
       head = (head + 1) & (sizes.length - 1);

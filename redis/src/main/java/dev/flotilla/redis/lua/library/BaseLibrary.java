@@ -31,7 +31,7 @@ final class BaseLibrary {
         .value("next", next)
         .function("pairs", a -> new Object[] {next, a.table(1), NIL})
         .function("ipairs", a -> new Object[] {nextIndex, a.table(1), 0.0})
-        .function("type", a -> LuaValues.typeOf(a.any(1)))
+        .function("type", a -> LuaValues.typeOf(a.required(1)))
         .function("tostring", BaseLibrary::toText)
         .function("tonumber", BaseLibrary::toNumber)
         .function("select", BaseLibrary::select)
@@ -40,7 +40,7 @@ final class BaseLibrary {
         .function("error", BaseLibrary::error)
         .function("pcall", BaseLibrary::pcall)
         .function("xpcall", BaseLibrary::xpcall)
-        .function("rawget", a -> a.table(1).get(a.any(2)))
+        .function("rawget", a -> a.table(1).get(a.required(2)))
         .function("rawset", BaseLibrary::rawSet)
         .function("rawequal", BaseLibrary::rawEqual)
         .function("getmetatable", BaseLibrary::getMetatable)
@@ -52,9 +52,9 @@ final class BaseLibrary {
   }
 
   /** Returns the result of {@code tostring} for a value without a {@code __tostring} metamethod. */
-  static String plainText(LuaMachine machine, Object value) {
+  static String rawToString(LuaMachine machine, Object value) {
     String text = machine.toText(value);
-    return text != null ? text : value == NIL ? "nil" : machine.counted(value.toString());
+    return text != null ? text : value == NIL ? "nil" : machine.chargeString(value.toString());
   }
 
   private static Object next(LuaArguments arguments) {
@@ -66,7 +66,7 @@ final class BaseLibrary {
         throw new LuaError("invalid key to 'next'");
       }
     }
-    int at = table.advance(after + 1);
+    int at = table.nextPosition(after + 1);
     return at < 0 ? NIL : new Object[] {table.keyAt(at), table.valueAt(at)};
   }
 
@@ -77,31 +77,31 @@ final class BaseLibrary {
   }
 
   private static Object toText(LuaArguments arguments) {
-    Object value = arguments.any(1);
+    Object value = arguments.required(1);
     LuaMachine machine = arguments.machine();
     Object handler = machine.metamethod(value, "__tostring");
     return handler == NIL
-        ? plainText(machine, value)
+        ? rawToString(machine, value)
         : LuaValues.first(machine.call(handler, value));
   }
 
   private static Object toNumber(LuaArguments arguments) {
     int radix = arguments.integer(2, 10);
     if (radix == 10) {
-      Double number = arguments.machine().toNumber(arguments.any(1));
+      Double number = arguments.machine().toNumber(arguments.required(1));
       return number == null ? NIL : number;
     }
     String text = arguments.text(1);
     arguments.check(radix >= 2 && radix <= 36, 2, "base out of range");
-    arguments.budget().step(text.length() / 2);
-    return unsigned(ScriptText.terminated(text), radix);
+    arguments.budget().chargeSteps(text.length() / 2);
+    return parseUnsigned(ScriptText.truncateAtNul(text), radix);
   }
 
   /**
    * Parses a number like C's {@code strtoul}, which wraps negative numbers and saturates on
    * overflow.
    */
-  private static Object unsigned(String text, int radix) {
+  private static Object parseUnsigned(String text, int radix) {
     int at = LuaNumbers.skipSpaces(text, 0);
     boolean negative = text.startsWith("-", at);
     at += negative || text.startsWith("+", at) ? 1 : 0;
@@ -121,10 +121,10 @@ final class BaseLibrary {
       }
       value = value * radix + digit;
     }
-    return unsignedValue(negative ? -value : value);
+    return unsignedToDouble(negative ? -value : value);
   }
 
-  static double unsignedValue(long bits) {
+  static double unsignedToDouble(long bits) {
     return bits >= 0 ? (double) bits : 2.0 * ((bits >>> 1) | (bits & 1));
   }
 
@@ -147,7 +147,7 @@ final class BaseLibrary {
     if (count + arguments.count() > ScriptRun.MAX_RESULTS + 1) {
       throw arguments.error("too many results to unpack");
     }
-    arguments.budget().step(count);
+    arguments.budget().chargeSteps(count);
     Object[] values = new Object[(int) count];
     for (int i = 0; i < values.length; i++) {
       values[i] = table.get(from + i);
@@ -156,7 +156,7 @@ final class BaseLibrary {
   }
 
   private static Object assertTrue(LuaArguments arguments) {
-    if (!LuaValues.isTrue(arguments.any(1))) {
+    if (!LuaValues.isTrue(arguments.required(1))) {
       throw arguments.error(arguments.text(2, "assertion failed!"));
     }
     return arguments.from(1);
@@ -176,7 +176,7 @@ final class BaseLibrary {
    */
   private static Object pcall(LuaArguments arguments) {
     LuaMachine machine = arguments.machine();
-    Object results = machine.tryCall(arguments.any(1), arguments.from(2));
+    Object results = machine.tryCall(arguments.required(1), arguments.from(2));
     if (!(results instanceof LuaError error)) {
       return LuaValues.prepend(true, results);
     }
@@ -187,7 +187,7 @@ final class BaseLibrary {
   }
 
   private static Object xpcall(LuaArguments arguments) {
-    Object handler = arguments.any(2);
+    Object handler = arguments.required(2);
     Object results = arguments.machine().tryCall(arguments.get(1));
     if (!(results instanceof LuaError error)) {
       return LuaValues.prepend(true, results);
@@ -200,22 +200,23 @@ final class BaseLibrary {
 
   private static Object rawSet(LuaArguments arguments) {
     LuaTable table = arguments.table(1);
-    table.set(arguments.machine().operators().checkKey(arguments.any(2)), arguments.any(3));
+    table.set(
+        arguments.machine().operators().checkKey(arguments.required(2)), arguments.required(3));
     return table;
   }
 
   private static Object rawEqual(LuaArguments arguments) {
-    arguments.budget().scan(arguments.any(1) instanceof String text ? text.length() : 0);
-    return LuaValues.same(arguments.any(1), arguments.any(2));
+    arguments.budget().chargeScan(arguments.required(1) instanceof String text ? text.length() : 0);
+    return LuaValues.rawEquals(arguments.required(1), arguments.required(2));
   }
 
   private static Object getMetatable(LuaArguments arguments) {
-    LuaTable metatable = arguments.machine().metatableOf(arguments.any(1));
+    LuaTable metatable = arguments.machine().metatableOf(arguments.required(1));
     if (metatable == null) {
       return NIL;
     }
-    Object shown = metatable.get("__metatable");
-    return shown == NIL ? metatable : shown;
+    Object override = metatable.get("__metatable");
+    return override == NIL ? metatable : override;
   }
 
   private static Object setMetatable(LuaArguments arguments) {
@@ -235,7 +236,7 @@ final class BaseLibrary {
   private static Object load(LuaArguments arguments) {
     LuaFunction reader = arguments.function(1);
     LuaMachine machine = arguments.machine();
-    return machine.holdingMemory(() -> {
+    return machine.withMeasurementPaused(() -> {
       LuaBuffer source = new LuaBuffer(machine.budget());
       while (true) {
         Object results = machine.tryCall(reader);
@@ -260,7 +261,7 @@ final class BaseLibrary {
       LuaCode code = LuaCompiler.compile(source, name, arguments.budget());
       return LuaClosure.of(arguments.budget(), code, arguments.machine().globals());
     } catch (LuaError e) {
-      return new Object[] {NIL, arguments.machine().counted((String) e.value())};
+      return new Object[] {NIL, arguments.machine().chargeString((String) e.value())};
     }
   }
 
@@ -271,7 +272,7 @@ final class BaseLibrary {
       case "step" -> true;
       case "setpause", "setstepmul" -> 200.0;
       case "collect", "stop", "restart" -> 0.0;
-      default -> throw arguments.bad(1, "invalid option '" + option + "'");
+      default -> throw arguments.argumentError(1, "invalid option '" + option + "'");
     };
   }
 }

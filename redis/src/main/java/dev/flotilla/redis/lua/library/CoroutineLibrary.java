@@ -9,44 +9,44 @@ import dev.flotilla.redis.lua.vm.LuaError;
 import dev.flotilla.redis.lua.vm.LuaTable;
 import dev.flotilla.redis.lua.vm.LuaValues;
 
-/** Implements the Lua 5.1 library {@code coroutine} for Redis scripts. */
+/** Implements the Lua 5.1 library {@code coroutineArgument} for Redis scripts. */
 final class CoroutineLibrary {
   private CoroutineLibrary() {}
 
   static LuaTable create(LuaBudget budget) {
     return new LibraryTable(budget)
-        .function("create", CoroutineLibrary::start)
+        .function("create", CoroutineLibrary::newCoroutine)
         .function("resume", CoroutineLibrary::resume)
         .function("yield", a -> LuaCoroutine.suspend(a.machine(), a.from(1)))
-        .function("status", a -> coroutine(a).status(a.machine()))
+        .function("status", a -> coroutineArgument(a).status(a.machine()))
         .function("running", a -> LuaCoroutine.running(a.machine()))
         .function("wrap", CoroutineLibrary::wrap)
-        .frozen();
+        .buildReadOnly();
   }
 
-  private static LuaCoroutine start(LuaArguments arguments) {
+  private static LuaCoroutine newCoroutine(LuaArguments arguments) {
     if (arguments.get(1) instanceof LuaClosure body) {
       return new LuaCoroutine(arguments.budget(), body);
     }
-    throw arguments.bad(1, "Lua function expected");
+    throw arguments.argumentError(1, "Lua function expected");
   }
 
-  private static LuaCoroutine coroutine(LuaArguments arguments) {
+  private static LuaCoroutine coroutineArgument(LuaArguments arguments) {
     if (arguments.get(1) instanceof LuaCoroutine coroutine) {
       return coroutine;
     }
-    throw arguments.bad(1, "coroutine expected");
+    throw arguments.argumentError(1, "coroutine expected");
   }
 
   private static Object resume(LuaArguments arguments) {
-    Object results = coroutine(arguments).resume(arguments.machine(), arguments.from(2));
+    Object results = coroutineArgument(arguments).resume(arguments.machine(), arguments.from(2));
     return results instanceof LuaError error
         ? new Object[] {false, error.value()}
         : LuaValues.prepend(true, results);
   }
 
   private static Object wrap(LuaArguments arguments) {
-    LuaCoroutine coroutine = start(arguments);
+    LuaCoroutine coroutine = newCoroutine(arguments);
     return new LuaBuiltin(arguments.budget(), a -> resumeOrRaise(coroutine, a), coroutine);
   }
 

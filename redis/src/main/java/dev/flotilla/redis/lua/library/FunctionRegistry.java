@@ -32,7 +32,7 @@ public final class FunctionRegistry {
   /**
    * The error for an invalid library name. Redis uses the same text for an invalid function name.
    */
-  public static final String BAD_NAME =
+  public static final String INVALID_NAME_ERROR =
       "Library names can only contain letters, numbers, or underscores(_) and must be at least one"
           + " character long";
 
@@ -49,7 +49,7 @@ public final class FunctionRegistry {
   FunctionRegistry() {}
 
   /** Returns whether the text is a valid name for a library or a function. */
-  public static boolean isName(String text) {
+  public static boolean isValidName(String text) {
     return !text.isEmpty()
         && text.chars().allMatch(c -> c == '_' || (c < 128 && Character.isLetterOrDigit(c)));
   }
@@ -72,8 +72,8 @@ public final class FunctionRegistry {
     }
     Registration function =
         switch (arguments.count()) {
-          case 1 -> named(arguments);
-          case 2 -> positional(arguments);
+          case 1 -> parseNamed(arguments);
+          case 2 -> parsePositional(arguments);
           default ->
               throw RedisLibrary.error(
                   arguments, "wrong number of arguments to redis.register_function");
@@ -81,12 +81,12 @@ public final class FunctionRegistry {
     Declaration declaration = function.declaration;
     // Charge for the strings on each registration: many functions may share one long string, but
     // each stores a copy.
-    arguments.budget().step(REGISTRATION_STEPS + declaration.name.length());
+    arguments.budget().chargeSteps(REGISTRATION_STEPS + declaration.name.length());
     arguments
         .budget()
         .allocateString(declaration.description == null ? 0 : declaration.description.length());
-    if (!isName(declaration.name)) {
-      throw RedisLibrary.error(arguments, BAD_NAME);
+    if (!isValidName(declaration.name)) {
+      throw RedisLibrary.error(arguments, INVALID_NAME_ERROR);
     }
     if (registry.functions.putIfAbsent(declaration.name.toLowerCase(Locale.ROOT), function)
         != null) {
@@ -95,13 +95,13 @@ public final class FunctionRegistry {
     return NONE;
   }
 
-  private static Registration positional(LuaArguments arguments) {
+  private static Registration parsePositional(LuaArguments arguments) {
     String name = text(arguments, arguments.get(1), "first argument");
     LuaFunction callback = function(arguments, arguments.get(2), "second argument");
     return new Registration(new Declaration(name, List.of(), null), callback);
   }
 
-  private static Registration named(LuaArguments arguments) {
+  private static Registration parseNamed(LuaArguments arguments) {
     if (!(arguments.get(1) instanceof LuaTable table)) {
       throw RedisLibrary.error(
           arguments,
@@ -112,7 +112,7 @@ public final class FunctionRegistry {
     String description = null;
     LuaFunction callback = null;
     List<String> flags = List.of();
-    for (int at = table.advance(0); at >= 0; at = table.advance(at + 1)) {
+    for (int at = table.nextPosition(0); at >= 0; at = table.nextPosition(at + 1)) {
       String key = arguments.machine().toText(table.keyAt(at));
       if (key == null) {
         throw RedisLibrary.error(
@@ -137,19 +137,21 @@ public final class FunctionRegistry {
     return new Registration(new Declaration(name, flags, description), callback);
   }
 
-  private static String text(LuaArguments arguments, Object value, String what) {
+  private static String text(LuaArguments arguments, Object value, String argumentName) {
     String text = arguments.machine().toText(value);
     if (text == null) {
-      throw RedisLibrary.error(arguments, what + " to redis.register_function must be a string");
+      throw RedisLibrary.error(
+          arguments, argumentName + " to redis.register_function must be a string");
     }
     return text;
   }
 
-  private static LuaFunction function(LuaArguments arguments, Object value, String what) {
+  private static LuaFunction function(LuaArguments arguments, Object value, String argumentName) {
     if (value instanceof LuaFunction function) {
       return function;
     }
-    throw RedisLibrary.error(arguments, what + " to redis.register_function must be a function");
+    throw RedisLibrary.error(
+        arguments, argumentName + " to redis.register_function must be a function");
   }
 
   private static List<String> flags(LuaArguments arguments, Object value) {
@@ -160,7 +162,7 @@ public final class FunctionRegistry {
     }
     Set<String> given = new LinkedHashSet<>();
     for (int i = 1; !table.get(i).equals(NIL); i++) {
-      arguments.budget().step(1);
+      arguments.budget().chargeSteps(1);
       String flag = table.get(i) instanceof String text ? text.toLowerCase(Locale.ROOT) : "";
       if (!FLAGS.contains(flag)) {
         throw RedisLibrary.error(arguments, "unknown flag given");

@@ -49,12 +49,12 @@ final class JsonDecoder {
    * The stack of unfinished objects and arrays, innermost last. Recursion could overflow the
    * thread's stack.
    */
-  private final Deque<OpenTable> open = new ArrayDeque<>();
+  private final Deque<OpenTable> openTables = new ArrayDeque<>();
 
   private final LuaArguments arguments;
   private final JsonSettings settings;
   private final String text;
-  private int at;
+  private int position;
 
   // The following fields describe the current token. The value of an ERROR token is its message.
   private Kind kind = Kind.END;
@@ -68,20 +68,20 @@ final class JsonDecoder {
   }
 
   static Object decode(LuaArguments arguments, JsonSettings settings) {
-    return new JsonDecoder(arguments, settings).document();
+    return new JsonDecoder(arguments, settings).parseDocument();
   }
 
-  private Object document() {
-    arguments.budget().step(text.length() / 4);
+  private Object parseDocument() {
+    arguments.budget().chargeSteps(text.length() / 4);
     if (text.length() >= 2 && (peek(0) == 0 || peek(1) == 0)) {
       throw arguments.error("JSON parser does not support UTF-16 or UTF-32");
     }
-    next();
-    Object result = value();
-    while (!open.isEmpty()) {
-      continueTable(open.getLast());
+    nextToken();
+    Object result = parseValue();
+    while (!openTables.isEmpty()) {
+      continueTable(openTables.getLast());
     }
-    expect(next() == Kind.END, "the end");
+    expect(nextToken() == Kind.END, "the end");
     return result;
   }
 
@@ -89,40 +89,40 @@ final class JsonDecoder {
    * Returns the value that starts at the current token. An object or array is returned as an empty
    * table, and pushed onto the stack to be filled later.
    */
-  private Object value() {
+  private Object parseValue() {
     if (kind != Kind.OBJ_BEGIN && kind != Kind.ARR_BEGIN) {
       expect(kind.compareTo(Kind.STRING) >= 0 && kind.compareTo(Kind.NULL) <= 0, "value");
       return value;
     }
-    int depth = open.size() + 1;
+    int depth = openTables.size() + 1;
     if (depth > Math.min(settings.decodeDepth, JsonSettings.MAX_DEPTH)) {
       throw arguments.error(
-          "Found too many nested data structures (" + depth + ") at character " + at);
+          "Found too many nested data structures (" + depth + ") at character " + position);
     }
     LuaTable table = new LuaTable(arguments.budget());
-    open.add(new OpenTable(table, kind == Kind.OBJ_BEGIN));
+    openTables.add(new OpenTable(table, kind == Kind.OBJ_BEGIN));
     return table;
   }
 
   /** Parses the next item of an unfinished table, or its closing bracket. */
   private void continueTable(OpenTable current) {
-    if (next() == (current.isObject ? Kind.OBJ_END : Kind.ARR_END)) {
-      open.removeLast();
+    if (nextToken() == (current.isObject ? Kind.OBJ_END : Kind.ARR_END)) {
+      openTables.removeLast();
       return;
     }
     if (current.items++ > 0) {
       expect(kind == Kind.COMMA, current.isObject ? "comma or object end" : "comma or array end");
-      next();
+      nextToken();
     }
-    Object key = current.isObject ? key() : (Object) (double) current.items;
-    current.table.set(key, value());
+    Object key = current.isObject ? parseKey() : (Object) (double) current.items;
+    current.table.set(key, parseValue());
   }
 
-  private Object key() {
+  private Object parseKey() {
     expect(kind == Kind.STRING, "object key string");
     Object key = value;
-    expect(next() == Kind.COLON, "colon");
-    next();
+    expect(nextToken() == Kind.COLON, "colon");
+    nextToken();
     return key;
   }
 
@@ -134,12 +134,12 @@ final class JsonDecoder {
     }
   }
 
-  private Kind next() {
-    arguments.budget().step(2);
+  private Kind nextToken() {
+    arguments.budget().chargeSteps(2);
     while (" \t\n\r".indexOf(peek(0)) >= 0) {
-      at++;
+      position++;
     }
-    start = at;
+    start = position;
     kind =
         switch (peek(0)) {
           case 0 -> Kind.END;
@@ -149,91 +149,91 @@ final class JsonDecoder {
           case ']' -> token(Kind.ARR_END, 1, NIL);
           case ':' -> token(Kind.COLON, 1, NIL);
           case ',' -> token(Kind.COMMA, 1, NIL);
-          case '"' -> string();
-          default -> word();
+          case '"' -> scanString();
+          default -> scanLiteral();
         };
     return kind;
   }
 
   private Kind token(Kind found, int length, Object content) {
-    at += length;
+    position += length;
     value = content;
     return found;
   }
 
   private Kind error(String reason) {
-    start = at;
+    start = position;
     return token(Kind.ERROR, 0, reason);
   }
 
-  private Kind word() {
-    if (text.startsWith("true", at)) {
+  private Kind scanLiteral() {
+    if (text.startsWith("true", position)) {
       return token(Kind.BOOLEAN, 4, true);
-    } else if (text.startsWith("false", at)) {
+    } else if (text.startsWith("false", position)) {
       return token(Kind.BOOLEAN, 5, false);
-    } else if (text.startsWith("null", at)) {
-      return token(Kind.NULL, 4, ScriptRun.NULL);
+    } else if (text.startsWith("null", position)) {
+      return token(Kind.NULL, 4, ScriptRun.JSON_NULL);
     }
     boolean numeric = peek(0) == '-' || Character.isDigit(peek(0));
     boolean lenient = settings.decodeInvalid == JsonSettings.ON;
-    if (!numeric && !(lenient && isBeyondJson())) {
+    if (!numeric && !(lenient && isNonStandardNumber())) {
       return error("invalid token");
     }
-    int end = LuaNumbers.endOfNumber(text, at);
-    if (end == at || (!lenient && isBeyondJson())) {
+    int end = LuaNumbers.endOfNumber(text, position);
+    if (end == position || (!lenient && isNonStandardNumber())) {
       return error("invalid number");
     }
-    arguments.budget().step(end - at);
-    return token(Kind.NUMBER, end - at, LuaNumbers.valueOf(text, at, end));
+    arguments.budget().chargeSteps(end - position);
+    return token(Kind.NUMBER, end - position, LuaNumbers.valueOf(text, position, end));
   }
 
   /** Returns whether the next number starts in a way that C allows but JSON does not. */
-  private boolean isBeyondJson() {
+  private boolean isNonStandardNumber() {
     int sign = peek(0) == '-' ? 1 : 0;
     return peek(0) == '+'
         || (peek(sign) == '0'
             && ((peek(sign + 1) | 0x20) == 'x' || Character.isDigit(peek(sign + 1))))
-        || text.regionMatches(true, at + sign, "inf", 0, 3)
-        || text.regionMatches(true, at + sign, "nan", 0, 3);
+        || text.regionMatches(true, position + sign, "inf", 0, 3)
+        || text.regionMatches(true, position + sign, "nan", 0, 3);
   }
 
-  private Kind string() {
+  private Kind scanString() {
     LuaBuffer unescaped = null;
-    int copied = ++at;
+    int copied = ++position;
     while (peek(0) != '"') {
       if (peek(0) == 0) {
         return error("unexpected end of string");
       } else if (peek(0) != '\\') {
-        at++;
+        position++;
         continue;
       }
-      arguments.budget().step(2);
+      arguments.budget().chargeSteps(2);
       unescaped = unescaped == null ? new LuaBuffer(arguments.budget()) : unescaped;
-      unescaped.add(text, copied, at);
-      int known = ESCAPES.indexOf(peek(1));
-      if (known >= 0) {
-        unescaped.add(ESCAPED.charAt(known));
-        at += 2;
+      unescaped.add(text, copied, position);
+      int escapeIndex = ESCAPES.indexOf(peek(1));
+      if (escapeIndex >= 0) {
+        unescaped.add(ESCAPED.charAt(escapeIndex));
+        position += 2;
       } else if (peek(1) != 'u') {
         return error("invalid escape code");
-      } else if (!unicode(unescaped)) {
+      } else if (!scanUnicodeEscape(unescaped)) {
         return error("invalid unicode escape code");
       }
-      copied = at;
+      copied = position;
     }
     return token(
         Kind.STRING,
         1,
         unescaped == null
-            ? arguments.machine().counted(text.substring(copied, at))
-            : unescaped.add(text, copied, at).finish());
+            ? arguments.machine().chargeString(text.substring(copied, position))
+            : unescaped.add(text, copied, position).finish());
   }
 
   /**
    * Consumes one Unicode escape, or two that form a surrogate pair, and appends the character as
    * UTF-8. Returns false if the escape is invalid.
    */
-  private boolean unicode(LuaBuffer out) {
+  private boolean scanUnicodeEscape(LuaBuffer out) {
     int code = codeUnit(0);
     if (code >= 0 && Character.isSurrogate((char) code)) {
       int low = codeUnit(6);
@@ -245,7 +245,7 @@ final class JsonDecoder {
     if (code < 0) {
       return false;
     }
-    at += 6 * Character.charCount(code);
+    position += 6 * Character.charCount(code);
     out.add(ScriptText.of(ByteString.copyFromUtf8(Character.toString(code))));
     return true;
   }
@@ -255,10 +255,10 @@ final class JsonDecoder {
     for (int i = 2; i < 6; i++) {
       valid &= HexFormat.isHexDigit(peek(ahead + i));
     }
-    return valid ? HexFormat.fromHexDigits(text, at + ahead + 2, at + ahead + 6) : -1;
+    return valid ? HexFormat.fromHexDigits(text, position + ahead + 2, position + ahead + 6) : -1;
   }
 
   private char peek(int ahead) {
-    return at + ahead < text.length() ? text.charAt(at + ahead) : 0;
+    return position + ahead < text.length() ? text.charAt(position + ahead) : 0;
   }
 }

@@ -27,7 +27,7 @@ final class JsonEncoder {
    * The stack of partially written tables, innermost last. Recursion could overflow the thread's
    * stack.
    */
-  private final Deque<OpenTable> open = new ArrayDeque<>();
+  private final Deque<OpenTable> openTables = new ArrayDeque<>();
 
   private static final class OpenTable {
     final LuaTable table;
@@ -39,7 +39,7 @@ final class JsonEncoder {
      * The number of array items written so far or, for an object, the table position at which
      * iteration continues.
      */
-    int at;
+    int position;
 
     OpenTable(LuaTable table, int length) {
       this.table = table;
@@ -56,22 +56,22 @@ final class JsonEncoder {
   static String encode(LuaArguments arguments, JsonSettings settings) {
     JsonEncoder encoder = new JsonEncoder(arguments, settings);
     encoder.write(arguments.get(1));
-    while (!encoder.open.isEmpty()) {
-      encoder.continueTable(encoder.open.getLast());
+    while (!encoder.openTables.isEmpty()) {
+      encoder.continueTable(encoder.openTables.getLast());
     }
     return encoder.out.finish();
   }
 
   private void write(Object value) {
-    arguments.budget().step(3);
+    arguments.budget().chargeSteps(3);
     switch (value) {
-      case String text -> string(text);
-      case Double number -> number(number);
+      case String text -> writeString(text);
+      case Double number -> writeNumber(number);
       case Boolean flag -> out.add(flag.toString());
       case LuaTable table -> beginTable(table);
       default -> {
-        if (value != NIL && value != ScriptRun.NULL) {
-          throw refusal(value, "type not supported");
+        if (value != NIL && value != ScriptRun.JSON_NULL) {
+          throw serializationError(value, "type not supported");
         }
         out.add("null");
       }
@@ -79,41 +79,41 @@ final class JsonEncoder {
   }
 
   private void beginTable(LuaTable table) {
-    int depth = open.size() + 1;
+    int depth = openTables.size() + 1;
     if (depth > Math.min(settings.encodeDepth, JsonSettings.MAX_DEPTH)) {
       throw arguments.error("Cannot serialise, excessive nesting (" + depth + ")");
     }
     int length = arrayLength(table);
     out.add(length > 0 ? '[' : '{');
-    open.add(new OpenTable(table, length));
+    openTables.add(new OpenTable(table, length));
   }
 
   /** Writes the next item of a partially written table, or its closing bracket. */
   private void continueTable(OpenTable current) {
     boolean isArray = current.length > 0;
-    int at = isArray ? current.at : current.table.advance(current.at);
-    if (isArray ? at == current.length : at < 0) {
+    int position = isArray ? current.position : current.table.nextPosition(current.position);
+    if (isArray ? position == current.length : position < 0) {
       out.add(isArray ? ']' : '}');
-      open.removeLast();
+      openTables.removeLast();
       return;
     }
-    out.add(current.at == 0 ? "" : ",");
-    current.at = at + 1;
+    out.add(current.position == 0 ? "" : ",");
+    current.position = position + 1;
     if (!isArray) {
-      key(current.table.keyAt(at));
+      writeKey(current.table.keyAt(position));
     }
-    write(isArray ? current.table.get(at + 1) : current.table.valueAt(at));
+    write(isArray ? current.table.get(position + 1) : current.table.valueAt(position));
   }
 
-  private void key(Object key) {
+  private void writeKey(Object key) {
     switch (key) {
-      case String text -> string(text);
+      case String text -> writeString(text);
       case Double number -> {
         out.add('"');
-        number(number);
+        writeNumber(number);
         out.add('"');
       }
-      default -> throw refusal(key, "table key must be a number or string");
+      default -> throw serializationError(key, "table key must be a number or string");
     }
     out.add(':');
   }
@@ -122,8 +122,10 @@ final class JsonEncoder {
   private int arrayLength(LuaTable table) {
     int largest = 0;
     long items = 0;
-    for (int at = table.advance(0); at >= 0; at = table.advance(at + 1)) {
-      if (!(table.keyAt(at) instanceof Double key && key >= 1 && key == key.intValue())) {
+    for (int position = table.nextPosition(0);
+        position >= 0;
+        position = table.nextPosition(position + 1)) {
+      if (!(table.keyAt(position) instanceof Double key && key >= 1 && key == key.intValue())) {
         return 0;
       }
       largest = Math.max(largest, key.intValue());
@@ -135,36 +137,36 @@ final class JsonEncoder {
       return largest;
     }
     if (settings.sparseConvert == JsonSettings.OFF) {
-      throw refusal(table, "excessively sparse array");
+      throw serializationError(table, "excessively sparse array");
     }
     return 0;
   }
 
-  private void number(Double number) {
+  private void writeNumber(Double number) {
     if (!Double.isFinite(number) && settings.encodeInvalid == JsonSettings.OFF) {
-      throw refusal(number, "must not be NaN or Inf");
+      throw serializationError(number, "must not be NaN or Inf");
     } else if (!Double.isFinite(number) && settings.encodeInvalid != JsonSettings.ON) {
       out.add("null");
     } else {
       out.add(
           number.isNaN()
               ? "nan"
-              : LuaNumbers.general(number, settings.precision, arguments.budget()));
+              : LuaNumbers.formatGeneral(number, settings.precision, arguments.budget()));
     }
   }
 
-  private void string(String text) {
-    arguments.budget().step(text.length() / 4);
+  private void writeString(String text) {
+    arguments.budget().chargeSteps(text.length() / 4);
     out.add('"');
     int copied = 0;
     for (int i = 0; i < text.length(); i++) {
       char c = text.charAt(i);
       if (c < ' ' || c == '"' || c == '\\' || c == '/' || c == 127) {
-        arguments.budget().step(2);
+        arguments.budget().chargeSteps(2);
         out.add(text, copied, i).add('\\');
-        int known = ESCAPED.indexOf(c);
-        if (known >= 0) {
-          out.add(ESCAPES.charAt(known));
+        int escapeIndex = ESCAPED.indexOf(c);
+        if (escapeIndex >= 0) {
+          out.add(ESCAPES.charAt(escapeIndex));
         } else {
           out.add('u').add(HexFormat.of().toHexDigits(c));
         }
@@ -174,7 +176,7 @@ final class JsonEncoder {
     out.add(text, copied, text.length()).add('"');
   }
 
-  private LuaError refusal(Object value, String reason) {
+  private LuaError serializationError(Object value, String reason) {
     return arguments.error("Cannot serialise " + LuaValues.typeOf(value) + ": " + reason);
   }
 }

@@ -16,7 +16,7 @@ final class JsonSettings {
   static final int MAX_DEPTH = 1000;
 
   /** The names of the values of an on/off option, indexed by value. */
-  static final List<String> SWITCH = List.of("off", "on", "null");
+  static final List<String> OPTION_NAMES = List.of("off", "on", "null");
 
   static final int OFF = 0;
   static final int ON = 1;

@@ -23,12 +23,12 @@ final class LibraryTable {
     return this;
   }
 
-  LuaTable frozen() {
+  LuaTable buildReadOnly() {
     return table.freeze();
   }
 
   /** Returns the table without making it read-only, for callers that modify it further. */
-  LuaTable open() {
+  LuaTable buildMutable() {
     return table;
   }
 }

@@ -9,7 +9,7 @@ import dev.flotilla.redis.lua.vm.LuaBudget;
 final class LuaBuffer {
   private final LuaBudget budget;
   private final StringBuilder text = new StringBuilder();
-  private long paid;
+  private long chargedBytes;
 
   LuaBuffer(LuaBudget budget) {
     this.budget = budget;
@@ -36,8 +36,8 @@ final class LuaBuffer {
   /** Appends an integer of {@code size} bytes. Bytes beyond the eighth are zero. */
   LuaBuffer addInteger(long value, int size, boolean bigEndian) {
     for (int i = 0; i < size; i++) {
-      int place = bigEndian ? size - 1 - i : i;
-      add(place < Long.BYTES ? (int) (value >>> (8 * place)) : 0);
+      int byteIndex = bigEndian ? size - 1 - i : i;
+      add(byteIndex < Long.BYTES ? (int) (value >>> (8 * byteIndex)) : 0);
     }
     return this;
   }
@@ -60,12 +60,12 @@ final class LuaBuffer {
     return text.toString();
   }
 
-  private void reserve(int more) {
-    long needed = (long) text.length() + more;
-    if (needed > paid) {
-      long capacity = Math.max(needed, 2 * paid + 32);
-      budget.allocate(capacity - paid);
-      paid = capacity;
+  private void reserve(int additionalBytes) {
+    long needed = (long) text.length() + additionalBytes;
+    if (needed > chargedBytes) {
+      long capacity = Math.max(needed, 2 * chargedBytes + 32);
+      budget.allocate(capacity - chargedBytes);
+      chargedBytes = capacity;
     }
   }
 }

@@ -13,7 +13,7 @@ final class LuaFormat {
   private final LuaArguments arguments;
   private final String format;
   private final LuaBuffer result;
-  private int at;
+  private int position;
   private int argument = 1;
 
   // The following fields describe the current conversion specification.
@@ -32,48 +32,48 @@ final class LuaFormat {
   }
 
   private String write() {
-    arguments.budget().step(format.length() / 2);
-    while (at < format.length()) {
-      char c = format.charAt(at++);
+    arguments.budget().chargeSteps(format.length() / 2);
+    while (position < format.length()) {
+      char c = format.charAt(position++);
       if (c != '%') {
         result.add(c);
       } else if (peek() == '%') {
-        result.add(format.charAt(at++));
+        result.add(format.charAt(position++));
       } else {
         arguments.check(++argument <= arguments.count(), argument, "no value");
-        arguments.budget().step(8);
+        arguments.budget().chargeSteps(8);
         readModifiers();
         convert(peek());
-        at++;
+        position++;
       }
     }
     return result.finish();
   }
 
   private void readModifiers() {
-    int from = at;
+    int from = position;
     while ("-+ #0".indexOf(peek()) >= 0) {
-      at++;
+      position++;
     }
-    if (at - from > 5) {
+    if (position - from > 5) {
       throw arguments.error("invalid format (repeated flags)");
     }
-    flags = format.substring(from, at);
-    width = twoDigits();
+    flags = format.substring(from, position);
+    width = readUpToTwoDigits();
     precision = -1;
     if (peek() == '.') {
-      at++;
-      precision = twoDigits();
+      position++;
+      precision = readUpToTwoDigits();
     }
     if (Character.isDigit(peek())) {
       throw arguments.error("invalid format (width or precision too long)");
     }
   }
 
-  private int twoDigits() {
+  private int readUpToTwoDigits() {
     int value = 0;
     for (int i = 0; i < 2 && Character.isDigit(peek()); i++) {
-      value = 10 * value + format.charAt(at++) - '0';
+      value = 10 * value + format.charAt(position++) - '0';
     }
     return value;
   }
@@ -85,51 +85,51 @@ final class LuaFormat {
         pad("", c == 0 ? "" : String.valueOf(c), false);
       }
       case 'd', 'i' -> {
-        long value = arguments.wide(argument);
-        integer(sign(value < 0), Long.toUnsignedString(value < 0 ? -value : value));
+        long value = arguments.longInteger(argument);
+        formatInteger(sign(value < 0), Long.toUnsignedString(value < 0 ? -value : value));
       }
-      case 'u', 'o', 'x', 'X' -> unsigned(conversion);
-      case 'e', 'E', 'f', 'g', 'G' -> real(conversion);
+      case 'u', 'o', 'x', 'X' -> formatUnsigned(conversion);
+      case 'e', 'E', 'f', 'g', 'G' -> formatFloat(conversion);
       case 'q' -> quote(arguments.text(argument));
-      case 's' -> string(arguments.text(argument));
+      case 's' -> formatString(arguments.text(argument));
       default ->
           throw arguments.error(
               "invalid option '%" + (conversion == 0 ? "" : conversion) + "' to 'format'");
     }
   }
 
-  private void unsigned(char conversion) {
+  private void formatUnsigned(char conversion) {
     long value = LuaNumbers.truncateUnsigned(arguments.number(argument));
     int radix = conversion == 'u' ? 10 : conversion == 'o' ? 8 : 16;
     String digits = Long.toUnsignedString(value, radix);
-    boolean marked = has('#') && value != 0;
-    integer(
-        marked && radix == 16 ? "0" + conversion : "",
-        marked && radix == 8 ? "0" + digits : cased(digits, conversion));
+    boolean alternateForm = hasFlag('#') && value != 0;
+    formatInteger(
+        alternateForm && radix == 16 ? "0" + conversion : "",
+        alternateForm && radix == 8 ? "0" + digits : applyCase(digits, conversion));
   }
 
-  private void integer(String prefix, String digits) {
+  private void formatInteger(String prefix, String digits) {
     String shown = precision == 0 && digits.equals("0") ? "" : digits;
     pad(prefix, "0".repeat(Math.max(0, precision - shown.length())) + shown, precision < 0);
   }
 
-  private void real(char conversion) {
+  private void formatFloat(char conversion) {
     double value = arguments.number(argument);
     int digits = precision < 0 ? 6 : precision;
     LuaBudget budget = arguments.budget();
     String text =
         switch (conversion) {
-          case 'f' -> LuaNumbers.fixed(value, digits, budget);
-          case 'e', 'E' -> LuaNumbers.scientific(value, digits, budget);
-          default -> LuaNumbers.general(value, Math.max(1, digits), has('#'), budget);
+          case 'f' -> LuaNumbers.formatFixed(value, digits, budget);
+          case 'e', 'E' -> LuaNumbers.formatScientific(value, digits, budget);
+          default -> LuaNumbers.formatGeneral(value, Math.max(1, digits), hasFlag('#'), budget);
         };
-    if (has('#') && Double.isFinite(value) && !text.contains(".")) {
+    if (hasFlag('#') && Double.isFinite(value) && !text.contains(".")) {
       text = text.contains("e") ? text.replace("e", ".e") : text + ".";
     }
     boolean negative = text.startsWith("-");
     pad(
         sign(negative),
-        cased(text.substring(negative ? 1 : 0), conversion),
+        applyCase(text.substring(negative ? 1 : 0), conversion),
         Double.isFinite(value));
   }
 
@@ -137,17 +137,17 @@ final class LuaFormat {
    * Formats {@code %s}. As in Lua 5.1, the string is truncated at a zero byte, unless it has at
    * least 100 bytes and no precision is given.
    */
-  private void string(String text) {
+  private void formatString(String text) {
     if (precision < 0 && text.length() >= 100) {
       result.add(text);
     } else {
       int end = precision < 0 ? text.length() : Math.min(precision, text.length());
-      pad("", ScriptText.terminated(text.substring(0, end)), false);
+      pad("", ScriptText.truncateAtNul(text.substring(0, end)), false);
     }
   }
 
   private void quote(String text) {
-    arguments.budget().step(text.length() / 2);
+    arguments.budget().chargeSteps(text.length() / 2);
     result.add('"');
     for (int i = 0; i < text.length(); i++) {
       char c = text.charAt(i);
@@ -163,9 +163,9 @@ final class LuaFormat {
 
   private void pad(String prefix, String body, boolean zerosAllowed) {
     int gap = Math.max(0, width - prefix.length() - body.length());
-    if (has('-')) {
+    if (hasFlag('-')) {
       result.add(prefix).add(body).add(" ".repeat(gap));
-    } else if (has('0') && zerosAllowed) {
+    } else if (hasFlag('0') && zerosAllowed) {
       result.add(prefix).add("0".repeat(gap)).add(body);
     } else {
       result.add(" ".repeat(gap)).add(prefix).add(body);
@@ -173,18 +173,18 @@ final class LuaFormat {
   }
 
   private String sign(boolean negative) {
-    return negative ? "-" : has('+') ? "+" : has(' ') ? " " : "";
+    return negative ? "-" : hasFlag('+') ? "+" : hasFlag(' ') ? " " : "";
   }
 
-  private static String cased(String text, char conversion) {
+  private static String applyCase(String text, char conversion) {
     return conversion < 'a' ? text.toUpperCase(Locale.ROOT) : text;
   }
 
-  private boolean has(char flag) {
+  private boolean hasFlag(char flag) {
     return flags.indexOf(flag) >= 0;
   }
 
   private char peek() {
-    return at < format.length() ? format.charAt(at) : 0;
+    return position < format.length() ? format.charAt(position) : 0;
   }
 }

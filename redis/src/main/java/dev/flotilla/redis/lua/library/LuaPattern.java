@@ -25,7 +25,7 @@ final class LuaPattern {
   private final String text;
   private final String pattern;
   private final boolean anchored;
-  private int[] bounds = {};
+  private int[] captureBounds = {};
   private int captures;
   private int depth;
   private int start;
@@ -35,8 +35,8 @@ final class LuaPattern {
     this.machine = machine;
     this.budget = machine.budget();
     this.text = text;
-    budget.scan(pattern.length());
-    this.pattern = ScriptText.terminated(pattern);
+    budget.chargeScan(pattern.length());
+    this.pattern = ScriptText.truncateAtNul(pattern);
     this.anchored = mayAnchor && pattern.startsWith("^");
   }
 
@@ -63,12 +63,12 @@ final class LuaPattern {
     return end;
   }
 
-  String whole() {
-    return machine.counted(text.substring(start, end));
+  String wholeMatch() {
+    return machine.chargeString(text.substring(start, end));
   }
 
-  Object[] captures(boolean orWhole) {
-    Object[] values = new Object[captures == 0 && orWhole ? 1 : captures];
+  Object[] captures(boolean defaultToWholeMatch) {
+    Object[] values = new Object[captures == 0 && defaultToWholeMatch ? 1 : captures];
     for (int i = 0; i < values.length; i++) {
       values[i] = capture(i);
     }
@@ -82,16 +82,16 @@ final class LuaPattern {
   Object capture(int index) {
     if (index >= captures) {
       if (index == 0) {
-        return whole();
+        return wholeMatch();
       }
       throw error("invalid capture index");
     }
-    int from = bounds[2 * index];
-    int to = bounds[2 * index + 1];
+    int from = captureBounds[2 * index];
+    int to = captureBounds[2 * index + 1];
     if (to == OPEN) {
       throw error("unfinished capture");
     }
-    return to == POSITION ? (Object) (from + 1.0) : machine.counted(text.substring(from, to));
+    return to == POSITION ? (Object) (from + 1.0) : machine.chargeString(text.substring(from, to));
   }
 
   /**
@@ -111,17 +111,17 @@ final class LuaPattern {
     int at = from;
     int item = first;
     while (at != FAILED && item < pattern.length()) {
-      budget.step(1);
+      budget.chargeSteps(1);
       char c = pattern.charAt(item);
       char next = patternAt(item + 1);
       if (c == '(') {
-        return next == ')' ? open(at, item + 2, POSITION) : open(at, item + 1, OPEN);
+        return next == ')' ? openCapture(at, item + 2, POSITION) : openCapture(at, item + 1, OPEN);
       } else if (c == ')') {
-        return close(at, item + 1);
+        return closeCapture(at, item + 1);
       } else if (c == '$' && next == 0) {
         return at == text.length() ? at : FAILED;
       } else if (c == '%' && next == 'b') {
-        at = balanced(at, item + 2);
+        at = matchBalanced(at, item + 2);
         item += 4;
       } else if (c == '%' && next == 'f') {
         int after = frontierEnd(item + 2);
@@ -130,15 +130,15 @@ final class LuaPattern {
         at = crosses ? at : FAILED;
         item = after;
       } else if (c == '%' && next >= '0' && next <= '9') {
-        at = repeated(at, next - '1');
+        at = matchBackReference(at, next - '1');
         item += 2;
       } else {
         int after = itemEnd(item);
         char quantifier = patternAt(after);
         if (quantifier == '*' || quantifier == '+') {
-          return longest(at, item, after, quantifier == '+' ? 1 : 0);
+          return matchGreedy(at, item, after, quantifier == '+' ? 1 : 0);
         } else if (quantifier == '-') {
-          return shortest(at, item, after);
+          return matchLazy(at, item, after);
         } else if (quantifier == '?') {
           int result = acceptsAt(at, item, after) ? match(at + 1, after + 1) : FAILED;
           if (result != FAILED) {
@@ -154,13 +154,13 @@ final class LuaPattern {
     return at;
   }
 
-  private int longest(int at, int item, int after, int least) {
+  private int matchGreedy(int at, int item, int after, int minCount) {
     int count = 0;
     while (acceptsAt(at + count, item, after)) {
       count++;
     }
-    budget.step(count / 2);
-    for (; count >= least; count--) {
+    budget.chargeSteps(count / 2);
+    for (; count >= minCount; count--) {
       int result = match(at + count, after + 1);
       if (result != FAILED) {
         return result;
@@ -169,7 +169,7 @@ final class LuaPattern {
     return FAILED;
   }
 
-  private int shortest(int from, int item, int after) {
+  private int matchLazy(int from, int item, int after) {
     for (int at = from; ; at++) {
       int result = match(at, after + 1);
       if (result != FAILED || !acceptsAt(at, item, after)) {
@@ -178,48 +178,48 @@ final class LuaPattern {
     }
   }
 
-  private int open(int at, int item, int kind) {
+  private int openCapture(int at, int item, int kind) {
     if (captures == MAX_CAPTURES) {
       throw error("too many captures");
     }
-    if (bounds.length == 2 * captures) {
-      bounds = Arrays.copyOf(bounds, bounds.length + 8);
+    if (captureBounds.length == 2 * captures) {
+      captureBounds = Arrays.copyOf(captureBounds, captureBounds.length + 8);
     }
-    bounds[2 * captures] = at;
-    bounds[2 * captures++ + 1] = kind;
+    captureBounds[2 * captures] = at;
+    captureBounds[2 * captures++ + 1] = kind;
     int result = match(at, item);
     captures -= result == FAILED ? 1 : 0;
     return result;
   }
 
-  private int close(int at, int item) {
+  private int closeCapture(int at, int item) {
     int slot = 2 * captures - 1;
-    while (slot > 0 && bounds[slot] != OPEN) {
+    while (slot > 0 && captureBounds[slot] != OPEN) {
       slot -= 2;
     }
     if (slot < 0) {
       throw error("invalid pattern capture");
     }
-    bounds[slot] = at;
+    captureBounds[slot] = at;
     int result = match(at, item);
     if (result == FAILED) {
-      bounds[slot] = OPEN;
+      captureBounds[slot] = OPEN;
     }
     return result;
   }
 
-  private int repeated(int at, int index) {
-    if (index < 0 || index >= captures || bounds[2 * index + 1] == OPEN) {
+  private int matchBackReference(int at, int index) {
+    if (index < 0 || index >= captures || captureBounds[2 * index + 1] == OPEN) {
       throw error("invalid capture index");
     }
-    int length = bounds[2 * index + 1] - bounds[2 * index];
-    budget.scan(Math.max(0, length));
-    return length >= 0 && text.regionMatches(at, text, bounds[2 * index], length)
+    int length = captureBounds[2 * index + 1] - captureBounds[2 * index];
+    budget.chargeScan(Math.max(0, length));
+    return length >= 0 && text.regionMatches(at, text, captureBounds[2 * index], length)
         ? at + length
         : FAILED;
   }
 
-  private int balanced(int from, int item) {
+  private int matchBalanced(int from, int item) {
     if (item + 1 >= pattern.length()) {
       throw error("unbalanced pattern");
     }
@@ -228,7 +228,7 @@ final class LuaPattern {
     }
     int open = 1;
     for (int at = from + 1; at < text.length(); at++) {
-      budget.step(at & 1);
+      budget.chargeSteps(at & 1);
       if (text.charAt(at) == pattern.charAt(item + 1)) {
         if (--open == 0) {
           return at + 1;
@@ -262,7 +262,7 @@ final class LuaPattern {
     do {
       at += patternAt(at) == '%' ? 2 : 1;
     } while (at < pattern.length() && pattern.charAt(at) != ']');
-    budget.step((at - item) / 8);
+    budget.chargeSteps((at - item) / 8);
     if (at >= pattern.length()) {
       throw error("malformed pattern (missing ']')");
     }
@@ -286,7 +286,7 @@ final class LuaPattern {
   }
 
   private boolean inSet(char c, int from, int to) {
-    budget.step((to - from) / 4);
+    budget.chargeSteps((to - from) / 4);
     for (int at = from; at < to; at++) {
       char first = pattern.charAt(at);
       boolean found;

@@ -17,7 +17,7 @@ final class MathLibrary {
    * The cost of a transcendental function in the script's CPU budget, where one step is about one
    * VM instruction.
    */
-  private static final int SLOW_STEPS = 10;
+  private static final int TRANSCENDENTAL_STEPS = 10;
 
   private MathLibrary() {}
 
@@ -29,24 +29,24 @@ final class MathLibrary {
         .function("ceil", a -> Math.ceil(a.number(1)))
         .function("abs", a -> Math.abs(a.number(1)))
         .function("sqrt", a -> Math.sqrt(a.number(1)))
-        .function("min", a -> extreme(a, -1))
-        .function("max", a -> extreme(a, 1))
+        .function("min", a -> minOrMax(a, -1))
+        .function("max", a -> minOrMax(a, 1))
         .function("fmod", MathLibrary::remainder)
         .function("mod", MathLibrary::remainder)
-        .function("modf", MathLibrary::split)
+        .function("modf", MathLibrary::modf)
         .function("pow", a -> a.machine().operators().power(a.number(1), a.number(2)))
-        .function("exp", slow(StrictMath::exp))
-        .function("log", slow(StrictMath::log))
-        .function("log10", slow(StrictMath::log10))
-        .function("sin", slow(StrictMath::sin))
-        .function("cos", slow(StrictMath::cos))
-        .function("tan", slow(StrictMath::tan))
-        .function("asin", slow(StrictMath::asin))
-        .function("acos", slow(StrictMath::acos))
-        .function("atan", slow(StrictMath::atan))
-        .function("sinh", slow(StrictMath::sinh))
-        .function("cosh", slow(StrictMath::cosh))
-        .function("tanh", slow(StrictMath::tanh))
+        .function("exp", transcendental(StrictMath::exp))
+        .function("log", transcendental(StrictMath::log))
+        .function("log10", transcendental(StrictMath::log10))
+        .function("sin", transcendental(StrictMath::sin))
+        .function("cos", transcendental(StrictMath::cos))
+        .function("tan", transcendental(StrictMath::tan))
+        .function("asin", transcendental(StrictMath::asin))
+        .function("acos", transcendental(StrictMath::acos))
+        .function("atan", transcendental(StrictMath::atan))
+        .function("sinh", transcendental(StrictMath::sinh))
+        .function("cosh", transcendental(StrictMath::cosh))
+        .function("tanh", transcendental(StrictMath::tanh))
         .function("atan2", a -> StrictMath.atan2(a.number(1), a.number(2)))
         .function("deg", a -> a.number(1) / (Math.PI / 180))
         .function("rad", a -> a.number(1) * (Math.PI / 180))
@@ -54,17 +54,17 @@ final class MathLibrary {
         .function("ldexp", a -> Math.scalb(a.number(1), a.integer(2)))
         .function("random", MathLibrary::random)
         .function("randomseed", MathLibrary::seed)
-        .frozen();
+        .buildReadOnly();
   }
 
-  private static LuaBuiltin.Body slow(DoubleUnaryOperator function) {
+  private static LuaBuiltin.Body transcendental(DoubleUnaryOperator function) {
     return arguments -> {
-      arguments.budget().step(SLOW_STEPS);
+      arguments.budget().chargeSteps(TRANSCENDENTAL_STEPS);
       return function.applyAsDouble(arguments.number(1));
     };
   }
 
-  private static Object extreme(LuaArguments arguments, int direction) {
+  private static Object minOrMax(LuaArguments arguments, int direction) {
     double best = arguments.number(1);
     for (int n = 2; n <= arguments.count(); n++) {
       double number = arguments.number(n);
@@ -76,11 +76,11 @@ final class MathLibrary {
   private static Object remainder(LuaArguments arguments) {
     double x = arguments.number(1);
     double y = arguments.number(2);
-    arguments.budget().step(Math.abs(Math.getExponent(x) - Math.getExponent(y)) / 8);
+    arguments.budget().chargeSteps(Math.abs(Math.getExponent(x) - Math.getExponent(y)) / 8);
     return x % y;
   }
 
-  private static Object split(LuaArguments arguments) {
+  private static Object modf(LuaArguments arguments) {
     double number = arguments.number(1);
     double whole = number < 0 ? Math.ceil(number) : Math.floor(number);
     return new Object[] {whole, Math.copySign(whole == number ? 0 : number - whole, number)};
@@ -91,8 +91,8 @@ final class MathLibrary {
     if (number == 0 || !Double.isFinite(number)) {
       return new Object[] {number, 0.0};
     }
-    int lift = Math.abs(number) < Double.MIN_NORMAL ? 64 : 0;
-    int exponent = Math.getExponent(Math.scalb(number, lift)) - lift + 1;
+    int subnormalShift = Math.abs(number) < Double.MIN_NORMAL ? 64 : 0;
+    int exponent = Math.getExponent(Math.scalb(number, subnormalShift)) - subnormalShift + 1;
     return new Object[] {Math.scalb(number, -exponent), (double) exponent};
   }
 
@@ -102,9 +102,9 @@ final class MathLibrary {
    */
   private static Object random(LuaArguments arguments) {
     ScriptRun run = ScriptRun.of(arguments);
-    long state = run.random < 0 ? run.host.seed() : run.random;
-    run.random = (state * 0x5deece66dL + 11) & ((1L << 48) - 1);
-    double fraction = (double) ((run.random >>> 17) % Integer.MAX_VALUE) / Integer.MAX_VALUE;
+    long state = run.randomState < 0 ? run.host.seed() : run.randomState;
+    run.randomState = (state * 0x5deece66dL + 11) & ((1L << 48) - 1);
+    double fraction = (double) ((run.randomState >>> 17) % Integer.MAX_VALUE) / Integer.MAX_VALUE;
     int count = arguments.count();
     if (count == 0) {
       return fraction;
@@ -119,7 +119,8 @@ final class MathLibrary {
   }
 
   private static Object seed(LuaArguments arguments) {
-    ScriptRun.of(arguments).random = Integer.toUnsignedLong(arguments.integer(1)) << 16 | 0x330e;
+    ScriptRun.of(arguments).randomState =
+        Integer.toUnsignedLong(arguments.integer(1)) << 16 | 0x330e;
     return NONE;
   }
 }

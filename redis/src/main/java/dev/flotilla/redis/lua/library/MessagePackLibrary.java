@@ -32,7 +32,7 @@ final class MessagePackLibrary {
         .function("unpack_limit", a -> unpack(a, a.integer(2), a.integer(3, 0)))
         .value("_NAME", "cmsgpack")
         .value("_VERSION", "lua-cmsgpack 0.4.0")
-        .frozen();
+        .buildReadOnly();
   }
 
   private static Object pack(LuaArguments arguments) {
@@ -58,7 +58,7 @@ final class MessagePackLibrary {
     boolean all = limit == 0 && offset == 0;
     Unpacker unpacker = new Unpacker(arguments, data, offset);
     List<Object> values = new ArrayList<>();
-    while (unpacker.at < data.length() && (all || values.size() < limit)) {
+    while (unpacker.position < data.length() && (all || values.size() < limit)) {
       if (values.size() == ScriptRun.MAX_RESULTS) {
         throw arguments.error(
             "stack overflow (too many return values at once; use unpack_one or unpack_limit"
@@ -67,14 +67,14 @@ final class MessagePackLibrary {
       values.add(unpacker.read());
     }
     if (!all) {
-      values.addFirst(unpacker.at == data.length() ? -1.0 : (double) unpacker.at);
+      values.addFirst(unpacker.position == data.length() ? -1.0 : (double) unpacker.position);
     }
     return values.toArray();
   }
 
   private record Packer(LuaBudget budget, LuaBuffer out) {
     void write(Object value, int depth) {
-      budget.step(2);
+      budget.chargeSteps(2);
       switch (value) {
         case Boolean flag -> out.add(flag ? 0xc3 : 0xc2);
         case Double number -> number(number);
@@ -96,11 +96,11 @@ final class MessagePackLibrary {
         out.add((int) whole);
       } else {
         long magnitude = whole < 0 ? ~whole << 1 : whole;
-        int kind = 0;
-        while (kind < 3 && magnitude >>> (8 << kind) != 0) {
-          kind++;
+        int log2Size = 0;
+        while (log2Size < 3 && magnitude >>> (8 << log2Size) != 0) {
+          log2Size++;
         }
-        out.add((whole < 0 ? 0xd0 : 0xcc) + kind).addInteger(whole, 1 << kind, true);
+        out.add((whole < 0 ? 0xd0 : 0xcc) + log2Size).addInteger(whole, 1 << log2Size, true);
       }
     }
 
@@ -118,7 +118,7 @@ final class MessagePackLibrary {
     private void table(LuaTable table, int depth) {
       int count = 0;
       double largest = 0;
-      for (int at = table.advance(0); at >= 0; at = table.advance(at + 1)) {
+      for (int at = table.nextPosition(0); at >= 0; at = table.nextPosition(at + 1)) {
         count++;
         largest =
             table.keyAt(at) instanceof Double key && key >= 1 && key == Math.rint(key)
@@ -137,7 +137,7 @@ final class MessagePackLibrary {
         }
         return;
       }
-      for (int at = table.advance(0); at >= 0; at = table.advance(at + 1)) {
+      for (int at = table.nextPosition(0); at >= 0; at = table.nextPosition(at + 1)) {
         write(table.keyAt(at), depth);
         write(table.valueAt(at), depth);
       }
@@ -152,13 +152,13 @@ final class MessagePackLibrary {
   private static final class Unpacker {
     private final LuaArguments arguments;
     private final String data;
-    private final Deque<OpenTable> open = new ArrayDeque<>();
-    private int at;
+    private final Deque<OpenTable> openTables = new ArrayDeque<>();
+    private int position;
 
-    Unpacker(LuaArguments arguments, String data, int at) {
+    Unpacker(LuaArguments arguments, String data, int position) {
       this.arguments = arguments;
       this.data = data;
-      this.at = at;
+      this.position = position;
     }
 
     /**
@@ -166,17 +166,17 @@ final class MessagePackLibrary {
      * thread's stack.
      */
     Object read() {
-      Object result = begin();
-      while (!open.isEmpty()) {
-        OpenTable current = open.getLast();
-        if (current.read == current.values) {
-          open.removeLast();
+      Object result = beginValue();
+      while (!openTables.isEmpty()) {
+        OpenTable current = openTables.getLast();
+        if (current.itemsRead == current.itemCount) {
+          openTables.removeLast();
         } else if (!current.isMap) {
-          current.table.set((int) ++current.read, begin());
-        } else if (current.read++ % 2 == 0) {
-          current.key = begin();
+          current.table.set((int) ++current.itemsRead, beginValue());
+        } else if (current.itemsRead++ % 2 == 0) {
+          current.key = beginValue();
         } else {
-          Object value = begin();
+          Object value = beginValue();
           current.table.set(arguments.machine().operators().checkKey(current.key), value);
         }
       }
@@ -187,9 +187,9 @@ final class MessagePackLibrary {
      * Starts reading the next value. An array or map is returned as an empty table, and pushed onto
      * the stack to be filled later.
      */
-    private Object begin() {
-      arguments.budget().step(3);
-      if (open.size() > MAX_UNPACKED_DEPTH) {
+    private Object beginValue() {
+      arguments.budget().chargeSteps(3);
+      if (openTables.size() > MAX_UNPACKED_DEPTH) {
         throw new ScriptLimitException(MAX_UNPACKED_DEPTH + " levels in MessagePack");
       }
       int tag = (int) integer(1);
@@ -221,13 +221,13 @@ final class MessagePackLibrary {
 
     private LuaTable table(long length, boolean isMap) {
       LuaTable table = new LuaTable(arguments.budget());
-      open.add(new OpenTable(table, isMap, isMap ? 2 * length : length));
+      openTables.add(new OpenTable(table, isMap, isMap ? 2 * length : length));
       return table;
     }
 
     private String string(long length) {
       int from = take(length);
-      return arguments.machine().counted(data.substring(from, at));
+      return arguments.machine().chargeString(data.substring(from, position));
     }
 
     private long integer(int size) {
@@ -235,11 +235,11 @@ final class MessagePackLibrary {
     }
 
     private int take(long length) {
-      if (length > data.length() - at) {
+      if (length > data.length() - position) {
         throw arguments.error("Missing bytes in input.");
       }
-      at += (int) length;
-      return at - (int) length;
+      position += (int) length;
+      return position - (int) length;
     }
   }
 
@@ -247,14 +247,14 @@ final class MessagePackLibrary {
   private static final class OpenTable {
     final LuaTable table;
     final boolean isMap;
-    final long values;
-    long read;
+    final long itemCount;
+    long itemsRead;
     Object key = NIL;
 
-    OpenTable(LuaTable table, boolean isMap, long values) {
+    OpenTable(LuaTable table, boolean isMap, long itemCount) {
       this.table = table;
       this.isMap = isMap;
-      this.values = values;
+      this.itemCount = itemCount;
     }
   }
 }

@@ -28,7 +28,7 @@ final class RedisLibrary {
    * Returns the members that are available both while a function library is loaded and while a
    * script runs.
    */
-  static LibraryTable common(LuaBudget budget, RedisRelease release) {
+  static LibraryTable commonMembers(LuaBudget budget, RedisRelease release) {
     return new LibraryTable(budget)
         .function("log", RedisLibrary::log)
         .value("LOG_DEBUG", 0.0)
@@ -40,7 +40,7 @@ final class RedisLibrary {
   }
 
   static LuaTable create(LuaBudget budget, RedisRelease release) {
-    return common(budget, release)
+    return commonMembers(budget, release)
         .function("call", a -> call(a, true))
         .function("pcall", a -> call(a, false))
         .function("error_reply", RedisLibrary::errorReply)
@@ -57,7 +57,7 @@ final class RedisLibrary {
         .value("REPL_SLAVE", 2.0)
         .value("REPL_REPLICA", 2.0)
         .value("REPL_ALL", 3.0)
-        .frozen();
+        .buildReadOnly();
   }
 
   private static Object call(LuaArguments arguments, boolean raise) {
@@ -71,8 +71,8 @@ final class RedisLibrary {
       return e.value();
     }
     ScriptRun run = ScriptRun.of(arguments);
-    run.budget().step(COMMAND_STEPS);
-    Reply reply = run.command(command);
+    run.budget().chargeSteps(COMMAND_STEPS);
+    Reply reply = run.callCommand(command);
     Object value = ReplyConversion.toLua(run, reply);
     if (raise && reply instanceof Reply.Failure) {
       throw new LuaError(value);
@@ -91,12 +91,12 @@ final class RedisLibrary {
             case String string -> string;
             // Redis 7.2 prints fewer digits, but the 17-digit text may identify a member that a
             // script has already stored.
-            case Double number -> LuaNumbers.general(number, 17, arguments.budget());
+            case Double number -> LuaNumbers.formatGeneral(number, 17, arguments.budget());
             default ->
                 throw error(
                     arguments, "Lua redis lib command arguments must be strings or integers");
           };
-      command.add(ScriptText.bytes(arguments.machine().counted(text)));
+      command.add(ScriptText.bytes(arguments.machine().chargeString(text)));
     }
     return command;
   }
@@ -106,13 +106,13 @@ final class RedisLibrary {
     if (arguments.count() == 1 && arguments.get(1) instanceof String given) {
       text = given.startsWith("-") ? given.substring(1) : given;
     }
-    return ReplyConversion.codedError(arguments.budget(), text);
+    return ReplyConversion.errorTable(arguments.budget(), text);
   }
 
   private static Object statusReply(LuaArguments arguments) {
     return arguments.count() == 1 && arguments.get(1) instanceof String text
-        ? ReplyConversion.field(arguments.budget(), "ok", text)
-        : ReplyConversion.field(arguments.budget(), "err", WRONG_ARGUMENTS);
+        ? ReplyConversion.singleFieldTable(arguments.budget(), "ok", text)
+        : ReplyConversion.singleFieldTable(arguments.budget(), "err", WRONG_ARGUMENTS);
   }
 
   private static Object sha1hex(LuaArguments arguments) {
@@ -121,8 +121,8 @@ final class RedisLibrary {
     }
     String text = arguments.machine().toText(arguments.get(1));
     ByteString bytes = text == null ? ByteString.EMPTY : ScriptText.bytes(text);
-    arguments.budget().step(40 + bytes.size() / 4);
-    return arguments.machine().counted(ScriptText.sha1(bytes));
+    arguments.budget().chargeSteps(40 + bytes.size() / 4);
+    return arguments.machine().chargeString(ScriptText.sha1(bytes));
   }
 
   /**
@@ -136,7 +136,7 @@ final class RedisLibrary {
     if (arguments.machine().toNumber(arguments.get(1)) == null) {
       throw error(arguments, "First argument must be a number (log level).");
     }
-    int level = firstOrZero(arguments);
+    int level = firstArgumentOrZero(arguments);
     if (level < 0 || level > 3) {
       throw error(arguments, "Invalid debug level.");
     }
@@ -148,7 +148,7 @@ final class RedisLibrary {
       throw error(arguments, "redis.setresp() requires one argument.");
     }
     ScriptRun.of(arguments).protocol =
-        switch (firstOrZero(arguments)) {
+        switch (firstArgumentOrZero(arguments)) {
           case 2 -> RespVersion.RESP2;
           case 3 -> RespVersion.RESP3;
           default -> throw error(arguments, "RESP version must be 2 or 3.");
@@ -164,7 +164,7 @@ final class RedisLibrary {
     if (arguments.count() != 1) {
       throw error(arguments, "redis.set_repl() requires two arguments.");
     }
-    if ((firstOrZero(arguments) & ~3) != 0) {
+    if ((firstArgumentOrZero(arguments) & ~3) != 0) {
       throw error(
           arguments,
           "Invalid replication flags. Use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE.");
@@ -173,7 +173,7 @@ final class RedisLibrary {
   }
 
   private static Object checkCommand(LuaArguments arguments) {
-    arguments.budget().step(COMMAND_STEPS + 10L * arguments.count());
+    arguments.budget().chargeSteps(COMMAND_STEPS + 10L * arguments.count());
     Boolean permitted = ScriptRun.of(arguments).host.permits(command(arguments));
     if (permitted == null) {
       throw error(arguments, "Invalid command passed to redis.acl_check_cmd()");
@@ -181,13 +181,14 @@ final class RedisLibrary {
     return permitted;
   }
 
-  private static int firstOrZero(LuaArguments arguments) {
+  private static int firstArgumentOrZero(LuaArguments arguments) {
     Double number = arguments.machine().toNumber(arguments.get(1));
     return number == null ? 0 : number.intValue();
   }
 
   static LuaError error(LuaArguments arguments, String message) {
-    arguments.budget().step(COMMAND_STEPS);
-    return new LuaError(ReplyConversion.field(arguments.budget(), "err", "ERR " + message));
+    arguments.budget().chargeSteps(COMMAND_STEPS);
+    return new LuaError(
+        ReplyConversion.singleFieldTable(arguments.budget(), "err", "ERR " + message));
   }
 }

@@ -17,7 +17,7 @@ import java.util.List;
  */
 final class ReplyConversion {
   private static final int MAX_DEPTH = 128;
-  private static final int REPLY_BYTES = 32;
+  private static final int REPLY_OVERHEAD_BYTES = 32;
 
   private ReplyConversion() {}
 
@@ -28,34 +28,35 @@ final class ReplyConversion {
 
   static Object toLua(ScriptRun run, Reply given) {
     LuaBudget budget = run.budget();
-    budget.step(2);
-    return switch (Reply.in(run.protocol, given)) {
+    budget.chargeSteps(2);
+    return switch (Reply.forVersion(run.protocol, given)) {
       case Reply.Bulk bulk -> text(bulk.value(), budget);
       case Reply.Int integer -> (double) integer.value();
       case Reply.Null _ -> run.protocol == RespVersion.RESP2 ? (Object) false : NIL;
-      case Reply.Status status -> field(budget, "ok", text(status.text(), budget));
+      case Reply.Status status -> singleFieldTable(budget, "ok", text(status.text(), budget));
       case Reply.Failure failure -> {
-        LuaTable error = codedError(budget, text(failure.text(), budget));
+        LuaTable error = errorTable(budget, text(failure.text(), budget));
         error.set("ignore_error_stats_update", true);
         yield error;
       }
       case Reply.Array array -> list(run, array.items());
       case Reply.Push push -> list(run, push.items());
-      case Reply.MapOf map -> field(budget, "map", keyed(run, map.items(), 2));
-      case Reply.SetOf set -> field(budget, "set", keyed(run, set.items(), 1));
-      case Reply.Real real -> field(budget, "double", real.value());
+      case Reply.MapOf map -> singleFieldTable(budget, "map", toKeyedTable(run, map.items(), 2));
+      case Reply.SetOf set -> singleFieldTable(budget, "set", toKeyedTable(run, set.items(), 1));
+      case Reply.Real real -> singleFieldTable(budget, "double", real.value());
       case Reply.Bool bool -> bool.value();
-      case Reply.BigNumber number -> field(budget, "big_number", text(number.digits(), budget));
+      case Reply.BigNumber number ->
+          singleFieldTable(budget, "big_number", text(number.digits(), budget));
       case Reply.Verbatim verbatim -> {
-        LuaTable content = field(budget, "string", text(verbatim.text(), budget));
+        LuaTable content = singleFieldTable(budget, "string", text(verbatim.text(), budget));
         content.set("format", verbatim.format());
-        yield field(budget, "verbatim_string", content);
+        yield singleFieldTable(budget, "verbatim_string", content);
       }
       case Reply.Pairs _, Reply.Versioned _ -> throw new IllegalStateException("not converted");
     };
   }
 
-  static LuaTable field(LuaBudget budget, String name, Object value) {
+  static LuaTable singleFieldTable(LuaBudget budget, String name, Object value) {
     LuaTable table = new LuaTable(budget, 0, 1);
     table.set(name, value);
     return table;
@@ -65,9 +66,9 @@ final class ReplyConversion {
    * Returns the Lua error table for a message whose first word is the error code. A single-word
    * message gets the code ERR.
    */
-  static LuaTable codedError(LuaBudget budget, String text) {
+  static LuaTable errorTable(LuaBudget budget, String text) {
     budget.allocateString(text.length());
-    String whole = ScriptText.terminated(text);
+    String whole = ScriptText.truncateAtNul(text);
     int space = whole.indexOf(' ');
     int from = space + 1;
     int to = whole.length();
@@ -78,7 +79,7 @@ final class ReplyConversion {
       to--;
     }
     String code = space < 0 ? "ERR" : whole.substring(0, space);
-    return field(budget, "err", code + " " + whole.substring(from, to));
+    return singleFieldTable(budget, "err", code + " " + whole.substring(from, to));
   }
 
   private static boolean isLineEnd(char c) {
@@ -94,7 +95,7 @@ final class ReplyConversion {
     return list;
   }
 
-  private static LuaTable keyed(ScriptRun run, List<? extends Reply> items, int stride) {
+  private static LuaTable toKeyedTable(ScriptRun run, List<? extends Reply> items, int stride) {
     LuaTable table = new LuaTable(run.budget());
     for (int i = 0; i < items.size(); i += stride) {
       Object key = run.operators().checkKey(toLua(run, items.get(i)));
@@ -112,13 +113,13 @@ final class ReplyConversion {
   }
 
   private static Reply toReply(ScriptRun run, Object value, int depth) {
-    run.budget().step(2);
-    run.budget().allocate(REPLY_BYTES);
+    run.budget().chargeSteps(2);
+    run.budget().allocate(REPLY_OVERHEAD_BYTES);
     if (depth > MAX_DEPTH) {
       return Reply.error("ERR reached lua stack limit");
     }
     return switch (value) {
-      case String text -> new Reply.Bulk(ScriptText.bytes(run.counted(text)));
+      case String text -> new Reply.Bulk(ScriptText.bytes(run.chargeString(text)));
       case Double number -> Reply.integer(LuaNumbers.truncate(number));
       case Boolean flag when run.protocol == RespVersion.RESP3 -> new Reply.Bool(flag);
       case Boolean flag -> flag ? Reply.ONE : Reply.NULL;
@@ -129,21 +130,22 @@ final class ReplyConversion {
 
   private static Reply tableToReply(ScriptRun run, LuaTable table, int depth) {
     if (table.get("err") instanceof String text) {
-      return ScriptText.failure(run.counted(text));
+      return ScriptText.failure(run.chargeString(text));
     }
     if (table.get("ok") instanceof String text) {
-      return new Reply.Status(ScriptText.line(ScriptText.terminated(run.counted(text))));
+      return new Reply.Status(
+          ScriptText.toSingleLine(ScriptText.truncateAtNul(run.chargeString(text))));
     }
     if (table.get("double") instanceof Double number) {
       return Reply.real(number);
     }
     if (table.get("big_number") instanceof String digits) {
-      return new Reply.BigNumber(ScriptText.line(run.counted(digits)));
+      return new Reply.BigNumber(ScriptText.toSingleLine(run.chargeString(digits)));
     }
     if (table.get("verbatim_string") instanceof LuaTable content
         && content.get("format") instanceof String format
         && content.get("string") instanceof String text) {
-      return new Reply.Verbatim(threeLetters(format), ScriptText.bytes(run.counted(text)));
+      return new Reply.Verbatim(normalizeFormat(format), ScriptText.bytes(run.chargeString(text)));
     }
     if (table.get("map") instanceof LuaTable map) {
       return Reply.map(entries(run, map, true, depth));
@@ -159,7 +161,7 @@ final class ReplyConversion {
   }
 
   /** Pads or truncates the format of a verbatim string to the three bytes that RESP3 requires. */
-  private static String threeLetters(String format) {
+  private static String normalizeFormat(String format) {
     char[] letters = new char[3];
     for (int i = 0; i < letters.length; i++) {
       char c = i < format.length() ? format.charAt(i) : ' ';
@@ -168,11 +170,12 @@ final class ReplyConversion {
     return new String(letters);
   }
 
-  private static List<Reply> entries(ScriptRun run, LuaTable table, boolean values, int depth) {
+  private static List<Reply> entries(
+      ScriptRun run, LuaTable table, boolean includeValues, int depth) {
     List<Reply> items = new ArrayList<>();
-    for (int at = table.advance(0); at >= 0; at = table.advance(at + 1)) {
+    for (int at = table.nextPosition(0); at >= 0; at = table.nextPosition(at + 1)) {
       items.add(toReply(run, table.keyAt(at), depth));
-      if (values) {
+      if (includeValues) {
         items.add(toReply(run, table.valueAt(at), depth));
       }
     }

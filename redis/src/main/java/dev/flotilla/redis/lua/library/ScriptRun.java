@@ -38,13 +38,13 @@ public final class ScriptRun extends LuaMachine {
    * The steps left to a discarded run. A script that busy-waits for a key which only appears absent
    * would otherwise waste its whole budget.
    */
-  private static final long STEPS_ONCE_DISCARDED = 1_000_000;
+  private static final long DISCARDED_RUN_STEPS = 1_000_000;
 
   /**
    * The step limit on a thread for short work. The limit amounts to a few milliseconds, and to at
    * most 16 MiB of memory, because every 64 allocated bytes cost a step.
    */
-  private static final long STEPS_OF_BRIEF_RUN = 250_000;
+  private static final long BRIEF_RUN_STEPS = 250_000;
 
   /**
    * The total size of the arguments that are copied to Lua strings eagerly. Further arguments are
@@ -60,13 +60,13 @@ public final class ScriptRun extends LuaMachine {
       new EnumMap<>(RedisRelease.class);
 
   /** The value of {@code cjson.null}. */
-  static final LuaUserdata NULL;
+  static final LuaUserdata JSON_NULL;
 
   static {
     LuaBudget budget = new LuaBudget(0);
-    NULL = new LuaUserdata(budget);
+    JSON_NULL = new LuaUserdata(budget);
     LuaTable strings = StringLibrary.create(budget);
-    STRING_METATABLE = new LibraryTable(budget).value("__index", strings).frozen();
+    STRING_METATABLE = new LibraryTable(budget).value("__index", strings).buildReadOnly();
     for (RedisRelease release : RedisRelease.values()) {
       LuaTable globals =
           BaseLibrary.create(budget)
@@ -77,21 +77,23 @@ public final class ScriptRun extends LuaMachine {
               .value("bit", BitLibrary.create(budget))
               .value("struct", StructLibrary.create(budget))
               .value("cmsgpack", MessagePackLibrary.create(budget))
-              .value("cjson", JsonLibrary.create(budget, NULL))
+              .value("cjson", JsonLibrary.create(budget, JSON_NULL))
               .value("redis", RedisLibrary.create(budget, release))
               .value("_G", false)
               .value("KEYS", false)
               .value("ARGV", false)
-              .open();
-      GLOBALS.put(release, strict(budget, globals));
+              .buildMutable();
+      GLOBALS.put(release, makeStrict(budget, globals));
       LibraryTable loading =
-          RedisLibrary.common(budget, release)
+          RedisLibrary.commonMembers(budget, release)
               .function("register_function", FunctionRegistry::register);
       LOADING_GLOBALS.put(
           release,
-          strict(
+          makeStrict(
               budget,
-              new LibraryTable(budget).value("redis", strict(budget, loading.open())).open()));
+              new LibraryTable(budget)
+                  .value("redis", makeStrict(budget, loading.buildMutable()))
+                  .buildMutable()));
     }
   }
 
@@ -104,7 +106,7 @@ public final class ScriptRun extends LuaMachine {
   @Nullable FunctionRegistry registry;
 
   /** The state of {@code math.random}, or -1 before its first use. */
-  long random = -1;
+  long randomState = -1;
 
   private ScriptRun(LuaBudget budget, LuaTable globals, ScriptHost host) {
     super(budget, globals, STRING_METATABLE);
@@ -118,11 +120,11 @@ public final class ScriptRun extends LuaMachine {
    * @throws ScriptLimitException if the script exceeds a limit
    */
   public static Reply run(
-      LuaCode code, String sha, List<ByteString> keys, List<ByteString> values, ScriptHost host) {
+      LuaCode code, String sha, List<ByteString> keys, List<ByteString> args, ScriptHost host) {
     LuaBudget budget = budgetOf(host);
     LuaTable globals =
         Objects.requireNonNull(GLOBALS.get(host.release()))
-            .with(budget, "_G", "KEYS", listOf(keys, budget), "ARGV", listOf(values, budget));
+            .with(budget, "_G", "KEYS", listOf(keys, budget), "ARGV", listOf(args, budget));
     ScriptRun run = begin(budget, globals, host);
     try {
       Object results = run.call(LuaClosure.of(budget, code, globals));
@@ -141,7 +143,7 @@ public final class ScriptRun extends LuaMachine {
   public static List<FunctionRegistry.Declaration> declarations(
       LuaCode library, boolean brief, RedisRelease release) {
     ScriptRun run = beginWithoutKeys(new LoadingHost(brief, release));
-    run.budget().leaveAtMost(FunctionRegistry.MAX_STEPS);
+    run.budget().capRemainingSteps(FunctionRegistry.MAX_STEPS);
     try {
       return run.load(library).declarations();
     } catch (LuaError e) {
@@ -157,15 +159,11 @@ public final class ScriptRun extends LuaMachine {
    * @throws ScriptLimitException if the function exceeds a limit
    */
   public static Reply runFunction(
-      LuaCode library,
-      String name,
-      List<ByteString> keys,
-      List<ByteString> values,
-      ScriptHost host) {
+      LuaCode library, String name, List<ByteString> keys, List<ByteString> args, ScriptHost host) {
     ScriptRun run = beginWithoutKeys(host);
     try {
       Object function = run.load(library).callback(name);
-      Object results = run.call(function, listOf(keys, run.budget()), listOf(values, run.budget()));
+      Object results = run.call(function, listOf(keys, run.budget()), listOf(args, run.budget()));
       return ReplyConversion.toReply(run, LuaValues.first(results));
     } catch (LuaError e) {
       return run.failure(e.value(), name);
@@ -185,7 +183,7 @@ public final class ScriptRun extends LuaMachine {
     LuaBudget budget = new LuaBudget(FIRST_ID);
     budget.limitMemory(host.limits().maxScriptBytes(), host.limits().isLarge());
     if (host.mustBeBrief()) {
-      budget.leaveAtMost(STEPS_OF_BRIEF_RUN);
+      budget.capRemainingSteps(BRIEF_RUN_STEPS);
     } else {
       budget.growStepsWith(host::dataBytes);
     }
@@ -194,7 +192,7 @@ public final class ScriptRun extends LuaMachine {
 
   private static ScriptRun begin(LuaBudget budget, LuaTable globals, ScriptHost host) {
     ScriptRun run = new ScriptRun(budget, globals, host);
-    run.hurryIfDiscarded();
+    run.limitStepsIfDiscarded();
     return run;
   }
 
@@ -206,7 +204,7 @@ public final class ScriptRun extends LuaMachine {
     LuaTable forwarding =
         new LibraryTable(budget())
             .value("__index", Objects.requireNonNull(LOADING_GLOBALS.get(host.release())))
-            .open();
+            .buildMutable();
     LuaTable environment = new LuaTable(budget());
     environment.metatable(forwarding);
     FunctionRegistry functions = new FunctionRegistry();
@@ -218,8 +216,11 @@ public final class ScriptRun extends LuaMachine {
   }
 
   /** Makes a table read-only, and makes reading a missing key an error. */
-  private static LuaTable strict(LuaBudget budget, LuaTable table) {
-    table.metatable(new LibraryTable(budget).function("__index", ScriptRun::unknown).frozen());
+  private static LuaTable makeStrict(LuaBudget budget, LuaTable table) {
+    table.metatable(
+        new LibraryTable(budget)
+            .function("__index", ScriptRun::rejectUnknownGlobal)
+            .buildReadOnly());
     return table.freeze();
   }
 
@@ -227,23 +228,24 @@ public final class ScriptRun extends LuaMachine {
     return (ScriptRun) arguments.machine();
   }
 
-  Reply command(List<ByteString> command) {
+  Reply callCommand(List<ByteString> command) {
     JobLimits limits = host.limits();
     limits.setScriptBytes(budget().bytes());
     Reply reply = host.call(command);
     budget().limitMemory(limits.maxScriptBytes(), limits.isLarge());
     long steps = host.commandSteps();
-    budget().step(steps - commandSteps);
+    budget().chargeSteps(steps - commandSteps);
     commandSteps = steps;
-    hurryIfDiscarded();
+    limitStepsIfDiscarded();
     return reply;
   }
 
-  private void hurryIfDiscarded() {
+  private void limitStepsIfDiscarded() {
     if (host.isDiscarded()) {
       // A script that runs as a large transaction must discover hundreds of thousands of keys in a
       // few runs.
-      budget().leaveAtMost(host.limits().isLarge() ? LuaBudget.BASE_STEPS : STEPS_ONCE_DISCARDED);
+      budget()
+          .capRemainingSteps(host.limits().isLarge() ? LuaBudget.BASE_STEPS : DISCARDED_RUN_STEPS);
     }
   }
 
@@ -256,9 +258,9 @@ public final class ScriptRun extends LuaMachine {
     if (error instanceof LuaTable table) {
       text = toText(table.get("err"));
     } else {
-      text = "ERR " + BaseLibrary.plainText(this, error);
+      text = "ERR " + BaseLibrary.rawToString(this, error);
     }
-    return text == null ? "ERR unknown error" : ScriptText.terminated(text);
+    return text == null ? "ERR unknown error" : ScriptText.truncateAtNul(text);
   }
 
   private static LuaTable listOf(List<ByteString> items, LuaBudget budget) {
@@ -275,7 +277,7 @@ public final class ScriptRun extends LuaMachine {
     return list;
   }
 
-  private static Object unknown(LuaArguments arguments) {
+  private static Object rejectUnknownGlobal(LuaArguments arguments) {
     String name = arguments.machine().toText(arguments.get(2));
     throw arguments.error(
         name == null

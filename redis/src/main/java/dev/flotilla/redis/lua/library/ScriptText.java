@@ -36,17 +36,17 @@ public final class ScriptText {
   }
 
   /** Returns the text up to its first zero byte, where Redis's C code would consider it to end. */
-  static String terminated(String text) {
+  static String truncateAtNul(String text) {
     int end = text.indexOf(0);
     return end < 0 ? text : text.substring(0, end);
   }
 
   /** Returns an error reply with the text reduced to a single line. */
   public static Reply.Failure failure(String text) {
-    return new Reply.Failure(line(terminated(text)));
+    return new Reply.Failure(toSingleLine(truncateAtNul(text)));
   }
 
-  static ByteString line(String text) {
+  static ByteString toSingleLine(String text) {
     return bytes(text.replace('\r', ' ').replace('\n', ' '));
   }
 }

@@ -29,17 +29,17 @@ final class StringLibrary {
         .function("byte", StringLibrary::bytes)
         .function("char", StringLibrary::characters)
         .function("rep", StringLibrary::repeat)
-        .function("lower", a -> mapped(a, c -> c >= 'A' && c <= 'Z' ? c + 32 : c))
-        .function("upper", a -> mapped(a, c -> c >= 'a' && c <= 'z' ? c - 32 : c))
+        .function("lower", a -> mapBytes(a, c -> c >= 'A' && c <= 'Z' ? c + 32 : c))
+        .function("upper", a -> mapBytes(a, c -> c >= 'a' && c <= 'z' ? c - 32 : c))
         .function("reverse", StringLibrary::reverse)
         .function("format", LuaFormat::format)
         .function("find", a -> search(a, true))
         .function("match", a -> search(a, false))
-        .function("gmatch", StringLibrary::matches)
-        .function("gfind", StringLibrary::matches)
-        .function("gsub", a -> a.machine().holdingMemory(() -> substitute(a)))
+        .function("gmatch", StringLibrary::gmatch)
+        .function("gfind", StringLibrary::gmatch)
+        .function("gsub", a -> a.machine().withMeasurementPaused(() -> gsub(a)))
         .function("dump", StringLibrary::dump)
-        .frozen();
+        .buildReadOnly();
   }
 
   /** Resolves a 1-based position, which counts from the end if it is negative. */
@@ -49,21 +49,24 @@ final class StringLibrary {
 
   private static Object sub(LuaArguments arguments) {
     String text = arguments.text(1);
-    long from = Math.max(1, position(arguments.wide(2), text));
-    long to = Math.min(text.length(), position(arguments.wide(3, -1), text));
-    return from > to ? "" : arguments.machine().counted(text.substring((int) from - 1, (int) to));
+    long from = Math.max(1, position(arguments.longInteger(2), text));
+    long to = Math.min(text.length(), position(arguments.longInteger(3, -1), text));
+    return from > to
+        ? ""
+        : arguments.machine().chargeString(text.substring((int) from - 1, (int) to));
   }
 
   private static Object bytes(LuaArguments arguments) {
     String text = arguments.text(1);
-    long given = position(arguments.wide(2, 1), text);
+    long given = position(arguments.longInteger(2, 1), text);
     long from = Math.max(1, given);
-    long count = Math.min(text.length(), position(arguments.wide(3, given), text)) - from + 1;
+    long count =
+        Math.min(text.length(), position(arguments.longInteger(3, given), text)) - from + 1;
     if (count + arguments.count() > ScriptRun.MAX_RESULTS + 1) {
       throw arguments.error("stack overflow (string slice too long)");
     }
     Object[] codes = new Object[(int) Math.max(0, count)];
-    arguments.budget().step(codes.length);
+    arguments.budget().chargeSteps(codes.length);
     for (int i = 0; i < codes.length; i++) {
       codes[i] = (double) text.charAt((int) from - 1 + i);
     }
@@ -87,8 +90,8 @@ final class StringLibrary {
     return text.repeat(times);
   }
 
-  private static Object mapped(LuaArguments arguments, IntUnaryOperator change) {
-    byte[] bytes = copied(arguments).getBytes(ISO_8859_1);
+  private static Object mapBytes(LuaArguments arguments, IntUnaryOperator change) {
+    byte[] bytes = chargeForCopy(arguments).getBytes(ISO_8859_1);
     for (int i = 0; i < bytes.length; i++) {
       bytes[i] = (byte) change.applyAsInt(bytes[i]);
     }
@@ -96,13 +99,13 @@ final class StringLibrary {
   }
 
   private static Object reverse(LuaArguments arguments) {
-    return new StringBuilder(copied(arguments)).reverse().toString();
+    return new StringBuilder(chargeForCopy(arguments)).reverse().toString();
   }
 
   /** Returns the first argument, after charging the budget for a byte-by-byte copy. */
-  private static String copied(LuaArguments arguments) {
+  private static String chargeForCopy(LuaArguments arguments) {
     String text = arguments.text(1);
-    arguments.budget().step(text.length() / 4);
+    arguments.budget().chargeSteps(text.length() / 4);
     arguments.budget().allocateString(2L * text.length());
     return text;
   }
@@ -118,11 +121,12 @@ final class StringLibrary {
     return "\033LuaQ";
   }
 
-  private static Object search(LuaArguments arguments, boolean positions) {
+  private static Object search(LuaArguments arguments, boolean returnsPositions) {
     String text = arguments.text(1);
     String pattern = arguments.text(2);
-    int start = Math.clamp(position(arguments.wide(3, 1), text) - 1, 0, text.length());
-    if (positions && (LuaValues.isTrue(arguments.get(4)) || isPlain(pattern, arguments.budget()))) {
+    int start = Math.clamp(position(arguments.longInteger(3, 1), text) - 1, 0, text.length());
+    if (returnsPositions
+        && (LuaValues.isTrue(arguments.get(4)) || isPlain(pattern, arguments.budget()))) {
       int at = indexOf(text, pattern, start, arguments.budget());
       return at < 0 ? NIL : new Object[] {at + 1.0, (double) at + pattern.length()};
     }
@@ -130,7 +134,7 @@ final class StringLibrary {
     if (!matcher.find(start)) {
       return NIL;
     }
-    return positions
+    return returnsPositions
         ? LuaValues.prepend(
             matcher.start() + 1.0,
             LuaValues.prepend((double) matcher.end(), matcher.captures(false)))
@@ -138,7 +142,7 @@ final class StringLibrary {
   }
 
   private static boolean isPlain(String pattern, LuaBudget budget) {
-    budget.step(pattern.length());
+    budget.chargeSteps(pattern.length());
     for (int i = 0; i < pattern.length() && pattern.charAt(i) != 0; i++) {
       if ("^$*+?.([%-".indexOf(pattern.charAt(i)) >= 0) {
         return false;
@@ -151,22 +155,22 @@ final class StringLibrary {
    * Finds a substring while charging the budget. {@code String.indexOf} can take quadratic time,
    * and cannot be interrupted.
    */
-  private static int indexOf(String text, String part, int start, LuaBudget budget) {
-    if (part.isEmpty()) {
+  private static int indexOf(String text, String needle, int start, LuaBudget budget) {
+    if (needle.isEmpty()) {
       return start;
     }
     for (int from = start; ; ) {
-      int at = text.indexOf(part.charAt(0), from);
-      budget.scan((at < 0 ? text.length() : at) - from + part.length());
-      budget.step(1);
-      if (at < 0 || text.startsWith(part, at)) {
+      int at = text.indexOf(needle.charAt(0), from);
+      budget.chargeScan((at < 0 ? text.length() : at) - from + needle.length());
+      budget.chargeSteps(1);
+      if (at < 0 || text.startsWith(needle, at)) {
         return at;
       }
       from = at + 1;
     }
   }
 
-  private static Object matches(LuaArguments arguments) {
+  private static Object gmatch(LuaArguments arguments) {
     String text = arguments.text(1);
     String pattern = arguments.text(2);
     int[] next = {0};
@@ -182,7 +186,7 @@ final class StringLibrary {
     return new LuaBuiltin(arguments.budget(), iterator, text, pattern);
   }
 
-  private static Object substitute(LuaArguments arguments) {
+  private static Object gsub(LuaArguments arguments) {
     String text = arguments.text(1);
     LuaPattern matcher = new LuaPattern(arguments.machine(), text, arguments.text(2), true);
     int limit = arguments.integer(4, Integer.MAX_VALUE);
@@ -200,7 +204,7 @@ final class StringLibrary {
       if (template != null) {
         expand(arguments, template, matcher, result);
       } else {
-        result.add(computed(arguments, replacement, matcher));
+        result.add(computeReplacement(arguments, replacement, matcher));
       }
       copied = matcher.end();
       from = matcher.isAnchored() ? text.length() + 1 : Math.max(copied, matcher.start() + 1);
@@ -210,7 +214,7 @@ final class StringLibrary {
 
   private static void expand(
       LuaArguments arguments, String template, LuaPattern matcher, LuaBuffer result) {
-    arguments.budget().step(template.length());
+    arguments.budget().chargeSteps(template.length());
     for (int i = 0; i < template.length(); i++) {
       char c = template.charAt(i);
       if (c != '%') {
@@ -219,7 +223,7 @@ final class StringLibrary {
       }
       c = ++i < template.length() ? template.charAt(i) : 0;
       if (c == '0') {
-        result.add(matcher.whole());
+        result.add(matcher.wholeMatch());
       } else if (c >= '1' && c <= '9') {
         result.add(requireNonNull(arguments.machine().toText(matcher.capture(c - '1'))));
       } else {
@@ -228,13 +232,14 @@ final class StringLibrary {
     }
   }
 
-  private static String computed(LuaArguments arguments, Object replacement, LuaPattern matcher) {
+  private static String computeReplacement(
+      LuaArguments arguments, Object replacement, LuaPattern matcher) {
     LuaMachine machine = arguments.machine();
     Object value =
         replacement instanceof LuaTable
             ? machine.operators().index(replacement, matcher.capture(0))
             : LuaValues.first(machine.call(replacement, matcher.captures(true)));
-    String text = LuaValues.isTrue(value) ? machine.toText(value) : matcher.whole();
+    String text = LuaValues.isTrue(value) ? machine.toText(value) : matcher.wholeMatch();
     if (text == null) {
       throw arguments.error("invalid replacement value (a " + LuaValues.typeOf(value) + ")");
     }

@@ -16,7 +16,7 @@ final class StructLibrary {
 
   private final LuaArguments arguments;
   private final String format;
-  private int at;
+  private int formatIndex;
   private boolean bigEndian;
   private int alignment = 1;
 
@@ -27,8 +27,8 @@ final class StructLibrary {
   private StructLibrary(LuaArguments arguments) {
     this.arguments = arguments;
     String given = arguments.text(1);
-    arguments.budget().step(4L * given.length());
-    this.format = ScriptText.terminated(given);
+    arguments.budget().chargeSteps(4L * given.length());
+    this.format = ScriptText.truncateAtNul(given);
   }
 
   static LuaTable create(LuaBudget budget) {
@@ -36,7 +36,7 @@ final class StructLibrary {
         .function("pack", a -> new StructLibrary(a).pack())
         .function("unpack", a -> new StructLibrary(a).unpack())
         .function("size", a -> new StructLibrary(a).size())
-        .frozen();
+        .buildReadOnly();
   }
 
   private Object pack() {
@@ -61,14 +61,14 @@ final class StructLibrary {
 
   private double number(int n) {
     if (n > arguments.count()) {
-      throw arguments.bad(n, "number expected, got nil");
+      throw arguments.argumentError(n, "number expected, got nil");
     }
     return arguments.number(n);
   }
 
   private Object unpack() {
     String data = arguments.text(2);
-    long position = arguments.wide(3, 1) - 1;
+    long position = arguments.longInteger(3, 1) - 1;
     arguments.check(position != -1, 3, "offset must be 1 or greater");
     List<Object> values = new ArrayList<>();
     while (nextField()) {
@@ -98,24 +98,24 @@ final class StructLibrary {
 
   private Object read(String data, int from) {
     if (option == 'c') {
-      return arguments.machine().counted(data.substring(from, from + size));
+      return arguments.machine().chargeString(data.substring(from, from + size));
     }
     if (option == 's') {
       int end = data.indexOf(0, from);
       if (end < 0) {
-        arguments.budget().scan(data.length());
+        arguments.budget().chargeScan(data.length());
         throw arguments.error("unfinished string in data");
       }
       size = end - from + 1;
-      return arguments.machine().counted(data.substring(from, end));
+      return arguments.machine().chargeString(data.substring(from, end));
     }
     long bits = LuaBuffer.integerAt(data, from, size, bigEndian);
-    int unused = Math.max(0, Long.SIZE - 8 * size);
+    int unusedBits = Math.max(0, Long.SIZE - 8 * size);
     return switch (option) {
       case 'f' -> (double) Float.intBitsToFloat((int) bits);
       case 'd' -> Double.longBitsToDouble(bits);
-      case 'b', 'h', 'i', 'l' -> (double) (bits << unused >> unused);
-      default -> BaseLibrary.unsignedValue(bits);
+      case 'b', 'h', 'i', 'l' -> (double) (bits << unusedBits >> unusedBits);
+      default -> BaseLibrary.unsignedToDouble(bits);
     };
   }
 
@@ -134,13 +134,13 @@ final class StructLibrary {
    * it. Returns false at the end of the format.
    */
   private boolean nextField() {
-    while (at < format.length()) {
-      option = format.charAt(at++);
+    while (formatIndex < format.length()) {
+      option = format.charAt(formatIndex++);
       switch (option) {
         case ' ' -> {}
         case '<', '>' -> bigEndian = option == '>';
         case '!' -> {
-          alignment = count(Double.BYTES);
+          alignment = readCount(Double.BYTES);
           if (Integer.bitCount(alignment) != 1) {
             throw arguments.error("alignment " + alignment + " is not a power of 2");
           }
@@ -161,29 +161,29 @@ final class StructLibrary {
       case 'h', 'H' -> 2;
       case 'f' -> 4;
       case 'l', 'L', 'T', 'd' -> 8;
-      case 'c' -> count(1);
+      case 'c' -> readCount(1);
       case 'i', 'I' -> {
-        int bytes = count(4);
+        int bytes = readCount(4);
         if (bytes > MAX_INTEGER_BYTES) {
           throw arguments.error(
               "integral size " + bytes + " is larger than limit of " + MAX_INTEGER_BYTES);
         }
         yield bytes;
       }
-      default -> throw arguments.bad(1, "invalid format option '" + option + "'");
+      default -> throw arguments.argumentError(1, "invalid format option '" + option + "'");
     };
   }
 
-  private int count(int fallback) {
-    int from = at;
+  private int readCount(int fallback) {
+    int from = formatIndex;
     long count = 0;
-    while (at < format.length() && Character.isDigit(format.charAt(at))) {
-      count = 10 * count + format.charAt(at++) - '0';
+    while (formatIndex < format.length() && Character.isDigit(format.charAt(formatIndex))) {
+      count = 10 * count + format.charAt(formatIndex++) - '0';
       if (count > Integer.MAX_VALUE) {
         throw arguments.error("integral size overflow");
       }
     }
-    return at == from ? fallback : (int) count;
+    return formatIndex == from ? fallback : (int) count;
   }
 
   private int padding(long position) {

@@ -27,7 +27,7 @@ final class TableLibrary {
         .function("maxn", TableLibrary::largestKey)
         .function("foreach", TableLibrary::forEach)
         .function("foreachi", TableLibrary::forEachIndex)
-        .frozen();
+        .buildReadOnly();
   }
 
   private static Object insert(LuaArguments arguments) {
@@ -62,7 +62,7 @@ final class TableLibrary {
   }
 
   private static void chargeShift(LuaArguments arguments, long from, long to) {
-    arguments.budget().step(Math.max(0, to - from) / 2);
+    arguments.budget().chargeSteps(Math.max(0, to - from) / 2);
   }
 
   private static Object concat(LuaArguments arguments) {
@@ -71,7 +71,7 @@ final class TableLibrary {
     int last = arguments.get(4) == NIL ? table.length() : arguments.integer(4);
     LuaBuffer joined = new LuaBuffer(arguments.budget());
     for (long i = arguments.integer(3, 1); i <= last; i++) {
-      arguments.budget().step(2);
+      arguments.budget().chargeSteps(2);
       Object item = table.get((int) i);
       String text = arguments.machine().toText(item);
       if (text == null) {
@@ -95,7 +95,7 @@ final class TableLibrary {
   private static Object largestKey(LuaArguments arguments) {
     LuaTable table = arguments.table(1);
     double largest = 0;
-    for (int at = table.advance(0); at >= 0; at = table.advance(at + 1)) {
+    for (int at = table.nextPosition(0); at >= 0; at = table.nextPosition(at + 1)) {
       if (table.keyAt(at) instanceof Double key) {
         largest = Math.max(largest, key);
       }
@@ -106,7 +106,7 @@ final class TableLibrary {
   private static Object forEach(LuaArguments arguments) {
     LuaTable table = arguments.table(1);
     LuaFunction action = arguments.function(2);
-    for (int at = table.advance(0); at >= 0; at = table.advance(at + 1)) {
+    for (int at = table.nextPosition(0); at >= 0; at = table.nextPosition(at + 1)) {
       Object result =
           LuaValues.first(arguments.machine().call(action, table.keyAt(at), table.valueAt(at)));
       if (result != NIL) {
@@ -130,15 +130,15 @@ final class TableLibrary {
 
   private static Object sort(LuaArguments arguments) {
     LuaTable table = arguments.table(1);
-    Object order = arguments.get(2) == NIL ? NIL : arguments.function(2);
-    new Sorting(arguments, table, order).sort(1, table.length());
+    Object comparator = arguments.get(2) == NIL ? NIL : arguments.function(2);
+    new QuickSort(arguments, table, comparator).sort(1, table.length());
     return NONE;
   }
 
   /**
    * A median-of-three quicksort, which leaves equal items in the same order as Redis's Lua does.
    */
-  private record Sorting(LuaArguments arguments, LuaTable table, Object order) {
+  private record QuickSort(LuaArguments arguments, LuaTable table, Object comparator) {
     void sort(int first, int last) {
       int low = first;
       int high = last;
@@ -198,16 +198,16 @@ final class TableLibrary {
     }
 
     private void swap(int a, int b) {
-      Object held = table.get(a);
+      Object temp = table.get(a);
       table.set(a, table.get(b));
-      table.set(b, held);
+      table.set(b, temp);
     }
 
     private boolean less(Object a, Object b) {
-      arguments.budget().step(2);
-      return order == NIL
+      arguments.budget().chargeSteps(2);
+      return comparator == NIL
           ? arguments.machine().operators().less(a, b)
-          : LuaValues.isTrue(LuaValues.first(arguments.machine().call(order, a, b)));
+          : LuaValues.isTrue(LuaValues.first(arguments.machine().call(comparator, a, b)));
     }
   }
 }

@@ -14,7 +14,7 @@ final class LiveMemory {
    * The length up to which a string is counted once per reference, which is cheaper than tracking
    * its identity.
    */
-  private static final int SHORT_STRING = 64;
+  private static final int MAX_SHORT_STRING_LENGTH = 64;
 
   private final LuaBudget budget;
   private final IdentityHashMap<Object, Boolean> seen = new IdentityHashMap<>();
@@ -30,7 +30,7 @@ final class LiveMemory {
   }
 
   /** Marks a Lua value, an array of values, a frame or compiled code as reachable. */
-  void reach(@Nullable Object value) {
+  void mark(@Nullable Object value) {
     if (value == null
         || value == LuaValues.NIL
         || value instanceof Double
@@ -38,41 +38,41 @@ final class LiveMemory {
         || value instanceof Boolean) {
       return;
     }
-    if (value instanceof String text && text.length() <= SHORT_STRING) {
-      bytes += LuaBudget.STRING_BYTES + text.length();
+    if (value instanceof String text && text.length() <= MAX_SHORT_STRING_LENGTH) {
+      bytes += LuaBudget.STRING_OVERHEAD_BYTES + text.length();
     } else if (value instanceof LuaObject object ? budget.mark(object) : isNew(value)) {
-      budget.step(1);
+      budget.chargeSteps(1);
       pending.push(value);
     }
   }
 
   /** Charges the budget for scanning the given number of references. */
-  void visit(int references) {
-    budget.step(references / 4);
+  void chargeReferences(int references) {
+    budget.chargeSteps(references / 4);
   }
 
   /** Counts an array that has no other references, and marks its elements as reachable. */
-  void reachAll(Object[] values) {
-    visit(values.length);
+  void markAll(Object[] values) {
+    chargeReferences(values.length);
     bytes += (long) LuaTable.SLOT_BYTES * values.length;
     for (Object value : values) {
-      reach(value);
+      mark(value);
     }
   }
 
   private boolean isNew(Object value) {
-    budget.step(2);
+    budget.chargeSteps(2);
     return seen.put(value, true) == null;
   }
 
   long total() {
     while (!pending.isEmpty()) {
       switch (pending.pop()) {
-        case String text -> bytes += LuaBudget.STRING_BYTES + text.length();
+        case String text -> bytes += LuaBudget.STRING_OVERHEAD_BYTES + text.length();
         case LuaObject object -> object.measure(this);
         case LuaFrame frame -> frame.measure(this);
         case LuaCode code -> bytes += code.bytes();
-        case Object[] values -> reachAll(values);
+        case Object[] values -> markAll(values);
         default -> throw new IllegalStateException("not a Lua value");
       }
     }

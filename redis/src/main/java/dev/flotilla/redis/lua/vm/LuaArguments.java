@@ -38,7 +38,7 @@ public final class LuaArguments {
     return n > values.length ? LuaValues.NONE : Arrays.copyOfRange(values, n - 1, values.length);
   }
 
-  public Object any(int n) {
+  public Object required(int n) {
     check(n <= values.length, n, "value expected");
     return values[n - 1];
   }
@@ -63,21 +63,21 @@ public final class LuaArguments {
     return number;
   }
 
-  public long wide(int n) {
+  public long longInteger(int n) {
     return LuaNumbers.truncate(number(n));
   }
 
-  public long wide(int n, long fallback) {
-    return get(n) == NIL ? fallback : wide(n);
+  public long longInteger(int n, long fallback) {
+    return get(n) == NIL ? fallback : longInteger(n);
   }
 
   /** Returns argument {@code n} truncated to its low 32 bits, like a cast in C. */
   public int integer(int n) {
-    return (int) wide(n);
+    return (int) longInteger(n);
   }
 
   public int integer(int n, int fallback) {
-    return (int) wide(n, fallback);
+    return (int) longInteger(n, fallback);
   }
 
   public LuaTable table(int n) {
@@ -96,7 +96,7 @@ public final class LuaArguments {
 
   public void check(boolean condition, int n, String problem) {
     if (!condition) {
-      throw bad(n, problem);
+      throw argumentError(n, problem);
     }
   }
 
@@ -110,10 +110,10 @@ public final class LuaArguments {
 
   public LuaError wrongType(int n, String expected) {
     String got = n <= values.length ? LuaValues.typeOf(get(n)) : "no value";
-    return bad(n, expected + " expected, got " + got);
+    return argumentError(n, expected + " expected, got " + got);
   }
 
-  public LuaError bad(int n, String problem) {
+  public LuaError argumentError(int n, String problem) {
     LuaVariable called = LuaVariable.calledBy(machine.frameAt(1), budget());
     String name = called == null ? "?" : called.name();
     boolean method = called != null && called.kind().equals("method");

@@ -25,7 +25,7 @@ public final class LuaBudget {
   private static final long DEFAULT_MAX_BYTES = 64 << 20;
 
   /** The heap overhead of a string, in addition to its characters. */
-  static final int STRING_BYTES = 40;
+  static final int STRING_OVERHEAD_BYTES = 40;
 
   private static final int BYTES_PER_STEP = 64;
 
@@ -36,7 +36,7 @@ public final class LuaBudget {
   private boolean sharesMemory;
   private long bytes;
   private long liveBytes;
-  private long measureAt = DEFAULT_MAX_BYTES / 2;
+  private long measureAtBytes = DEFAULT_MAX_BYTES / 2;
   private final int firstId;
   private int lastId;
   private int measurements;
@@ -47,7 +47,7 @@ public final class LuaBudget {
     this.lastId = lastId;
   }
 
-  public void step(long steps) {
+  public void chargeSteps(long steps) {
     stepsLeft -= steps;
     if (stepsLeft < 0) {
       grantSteps();
@@ -63,13 +63,14 @@ public final class LuaBudget {
   }
 
   private void grantSteps() {
-    long more = Math.min(MAX_STEPS, STEPS_PER_DATA_BYTE * dataBytes.getAsLong()) - grantedSteps;
+    long extraSteps =
+        Math.min(MAX_STEPS, STEPS_PER_DATA_BYTE * dataBytes.getAsLong()) - grantedSteps;
     // Sizing the data takes linear time, so tiny grants would make the run quadratic.
-    if (stepsLeft + more < BASE_STEPS / 10) {
+    if (stepsLeft + extraSteps < BASE_STEPS / 10) {
       throw new ScriptLimitException(Resource.STEPS, grantedSteps + " steps");
     }
-    grantedSteps += more;
-    stepsLeft += more;
+    grantedSteps += extraSteps;
+    stepsLeft += extraSteps;
   }
 
   /**
@@ -82,12 +83,12 @@ public final class LuaBudget {
     maxBytes = limitBytes;
     sharesMemory = shared;
     long gap = shared ? maxBytes / 16 : Math.max((maxBytes - liveBytes) / 2, maxBytes / 8);
-    measureAt = liveBytes + gap;
+    measureAtBytes = liveBytes + gap;
   }
 
   /** Charges for copying or comparing bytes in bulk. */
-  public void scan(long length) {
-    step(length / BYTES_PER_STEP);
+  public void chargeScan(long length) {
+    chargeSteps(length / BYTES_PER_STEP);
   }
 
   public void allocate(long size) {
@@ -95,27 +96,27 @@ public final class LuaBudget {
     if (bytes > maxBytes) {
       throw new ScriptLimitException(Resource.MEMORY, (maxBytes >> 20) + " MiB of memory");
     }
-    scan(Math.max(0, size));
+    chargeScan(Math.max(0, size));
   }
 
   public void allocateString(long length) {
-    allocate(STRING_BYTES + length);
+    allocate(STRING_OVERHEAD_BYTES + length);
   }
 
   public long bytes() {
     return bytes;
   }
 
-  public void leaveAtMost(long steps) {
+  public void capRemainingSteps(long steps) {
     stepsLeft = Math.min(stepsLeft, steps);
     dataBytes = () -> 0;
   }
 
   boolean shouldMeasure() {
-    return bytes > measureAt;
+    return bytes > measureAtBytes;
   }
 
-  void measured(long live) {
+  void recordMeasurement(long live) {
     bytes = Math.min(bytes, live);
     liveBytes = bytes;
     limitMemory(maxBytes, sharesMemory);
@@ -127,10 +128,10 @@ public final class LuaBudget {
    * Returns false for shared library objects, which are not charged.
    */
   boolean mark(LuaObject object) {
-    if (object.id < firstId || object.measured > measurements) {
+    if (object.id < firstId || object.lastMeasurement > measurements) {
       return false;
     }
-    object.measured = measurements + 1;
+    object.lastMeasurement = measurements + 1;
     return true;
   }
 

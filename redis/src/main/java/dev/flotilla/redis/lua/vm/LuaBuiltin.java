@@ -2,7 +2,7 @@ package dev.flotilla.redis.lua.vm;
 
 /** A built-in Lua function, which is implemented in Java. */
 public final class LuaBuiltin extends LuaFunction {
-  private static final int BYTES = 128;
+  private static final int SHALLOW_BYTES = 128;
 
   /**
    * The implementation of a built-in function, which must charge the script's {@link LuaBudget} for
@@ -22,14 +22,14 @@ public final class LuaBuiltin extends LuaFunction {
    * as the script's live memory.
    */
   public LuaBuiltin(LuaBudget budget, Body body, Object... captured) {
-    super(budget, BYTES);
+    super(budget, SHALLOW_BYTES);
     this.body = body;
     this.captured = captured;
   }
 
   @Override
   void measure(LiveMemory memory) {
-    memory.add(BYTES);
-    memory.reachAll(captured);
+    memory.add(SHALLOW_BYTES);
+    memory.markAll(captured);
   }
 }

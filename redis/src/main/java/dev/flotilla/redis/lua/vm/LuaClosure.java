@@ -36,7 +36,7 @@ public final class LuaClosure extends LuaFunction {
   final Upvalue[] upvalues;
 
   LuaClosure(LuaBudget budget, LuaCode code, Upvalue[] upvalues) {
-    super(budget, bytes(upvalues));
+    super(budget, shallowBytes(upvalues));
     this.code = code;
     this.upvalues = upvalues;
   }
@@ -48,20 +48,20 @@ public final class LuaClosure extends LuaFunction {
 
   @Override
   void measure(LiveMemory memory) {
-    memory.add(bytes(upvalues));
-    memory.visit(upvalues.length);
-    memory.reach(code);
+    memory.add(shallowBytes(upvalues));
+    memory.chargeReferences(upvalues.length);
+    memory.mark(code);
     for (Upvalue upvalue : upvalues) {
       if (upvalue.slots.length == 1) {
-        memory.reach(upvalue.get());
+        memory.mark(upvalue.get());
       } else {
         // After an error or a yield, an open upvalue may keep all registers of its frame alive.
-        memory.reach(upvalue.slots);
+        memory.mark(upvalue.slots);
       }
     }
   }
 
-  private static int bytes(Upvalue[] upvalues) {
+  private static int shallowBytes(Upvalue[] upvalues) {
     return 48 + 72 * upvalues.length;
   }
 }

@@ -68,7 +68,7 @@ public record LuaCode(
     return instruction >>> 14;
   }
 
-  static int jump(int instruction) {
+  static int jumpOffset(int instruction) {
     return bx(instruction) - 0x1ffff;
   }
 }

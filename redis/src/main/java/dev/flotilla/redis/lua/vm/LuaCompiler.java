@@ -41,7 +41,7 @@ public final class LuaCompiler {
   static final int MAX_BRANCHES = 5000;
 
   private static final String SYMBOL_STARTS = "+-*/%^#=~<>(){}[];:,.";
-  private static final List<String> BRANCHES = List.of("and", "or", "elseif", "break");
+  private static final List<String> BRANCH_KEYWORDS = List.of("and", "or", "elseif", "break");
   private static final Pattern LUAJ_ERROR = Pattern.compile(".*?:(\\d+): (.*)", Pattern.DOTALL);
 
   private final String source;
@@ -50,14 +50,14 @@ public final class LuaCompiler {
   private final List<Object> values = new ArrayList<>();
   private final Map<String, Integer> strings = new HashMap<>();
   private final Map<Double, Integer> numbers = new HashMap<>();
-  private final StringBuilder copy = new StringBuilder();
+  private final StringBuilder rewritten = new StringBuilder();
 
   /**
    * Whether the source uses the name {@code arg}. In Lua 5.1, a variadic function has an implicit
    * local of that name after its parameters, so the rewritten source then declares it as an extra
    * parameter.
    */
-  private boolean namesArg;
+  private boolean usesArgName;
 
   private LuaCompiler(String source, String chunkName) {
     this.source = source;
@@ -78,30 +78,30 @@ public final class LuaCompiler {
     if (source.length() > MAX_SOURCE_BYTES) {
       throw new LuaError(name + ": chunk has more than " + MAX_SOURCE_BYTES + " bytes");
     }
-    budget.step(500 + 3L * source.length());
+    budget.chargeSteps(500 + 3L * source.length());
     LuaLexer lexer = new LuaLexer(source, name);
     List<Token> tokens = lexer.tokens(MAX_TOKENS);
     long branches =
         tokens.stream()
-            .filter(t -> t.kind() == Kind.SYMBOL && BRANCHES.contains(t.value()))
+            .filter(t -> t.kind() == Kind.SYMBOL && BRANCH_KEYWORDS.contains(t.value()))
             .count();
     if (branches > MAX_BRANCHES) {
       throw new LuaError(
           name + ": chunk has more than " + MAX_BRANCHES + " of 'and', 'or', 'elseif' and 'break'");
     }
-    budget.step(10L * tokens.size() + branches * branches / 8);
-    int[] starts = writeCopy(tokens, lexer.line());
-    Reading reading = new Reading();
+    budget.chargeSteps(10L * tokens.size() + branches * branches / 8);
+    int[] starts = rewriteSource(tokens, lexer.line());
+    SourceStream input = new SourceStream();
     Prototype main;
     try {
-      main = LuaC.instance.compile(reading, "=");
+      main = LuaC.instance.compile(input, "=");
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     } catch (RuntimeException | StackOverflowError e) {
       // LuaJ can overflow the stack, because it recurses once per target of an assignment without
       // any limit.
-      budget.step(e instanceof StackOverflowError ? LuaBudget.BASE_STEPS / 4 : 1000);
-      int found = Arrays.binarySearch(starts, reading.position - 1);
+      budget.chargeSteps(e instanceof StackOverflowError ? LuaBudget.BASE_STEPS / 4 : 1000);
+      int found = Arrays.binarySearch(starts, input.position - 1);
       int last = found < 0 ? -found - 2 : found;
       throw last < 0 || last >= tokens.size()
           ? syntaxError(e, lexer.line(), "<eof>")
@@ -115,37 +115,37 @@ public final class LuaCompiler {
   /**
    * Builds the rewritten source. Returns the offset of each token in it, followed by its length.
    */
-  private int[] writeCopy(List<Token> tokens, int lines) {
-    namesArg = tokens.stream().anyMatch(t -> t.kind() == Kind.NAME && t.value().equals("arg"));
+  private int[] rewriteSource(List<Token> tokens, int lines) {
+    usesArgName = tokens.stream().anyMatch(t -> t.kind() == Kind.NAME && t.value().equals("arg"));
     int[] starts = new int[tokens.size() + 1];
     int line = 1;
     boolean inHeader = false;
     for (int i = 0; i < tokens.size(); i++) {
       Token token = tokens.get(i);
-      copy.repeat('\n', token.line() - line);
+      rewritten.repeat('\n', token.line() - line);
       line = token.line();
-      starts[i] = copy.length();
-      if (inHeader && namesArg && token.is("...") && beginsParameter(tokens.get(i - 1))) {
-        copy.append(placeholder("arg")).append(',');
+      starts[i] = rewritten.length();
+      if (inHeader && usesArgName && token.is("...") && beginsParameter(tokens.get(i - 1))) {
+        rewritten.append(placeholder("arg")).append(',');
       }
       switch (token.kind()) {
         case NAME ->
-            copy.append(token.value().equals("self") ? "self" : placeholder(token.value()));
-        case STRING -> copy.append('"').append(placeholder(token.value())).append('"');
+            rewritten.append(token.value().equals("self") ? "self" : placeholder(token.value()));
+        case STRING -> rewritten.append('"').append(placeholder(token.value())).append('"');
         // Numbers normally become string placeholders. After an operand, a number must remain a
         // syntax error, whereas a string would parse as a call.
         case NUMBER ->
-            copy.append(
+            rewritten.append(
                 i > 0 && endsOperand(tokens.get(i - 1))
                     ? "0"
                     : '"' + placeholder(token.value()) + '"');
-        case SYMBOL -> copy.append(symbol((String) token.value()));
+        case SYMBOL -> rewritten.append(symbol((String) token.value()));
       }
-      copy.append(' ');
+      rewritten.append(' ');
       inHeader = token.is("function") || (inHeader && !token.is(")"));
     }
-    copy.repeat('\n', lines - line);
-    starts[tokens.size()] = copy.length();
+    rewritten.repeat('\n', lines - line);
+    starts[tokens.size()] = rewritten.length();
     return starts;
   }
 
@@ -163,7 +163,7 @@ public final class LuaCompiler {
    */
   private String symbol(String text) {
     boolean known = text.length() > 1 || SYMBOL_STARTS.contains(text);
-    return known && !(copy.isEmpty() && text.equals("#")) ? text : "?";
+    return known && !(rewritten.isEmpty() && text.equals("#")) ? text : "?";
   }
 
   private String placeholder(Object value) {
@@ -178,7 +178,7 @@ public final class LuaCompiler {
     return "_" + (known == null ? next : known);
   }
 
-  private Object original(LuaValue value) {
+  private Object restoreConstant(LuaValue value) {
     if (value.type() != LuaValue.TSTRING) {
       return switch (value.type()) {
         case LuaValue.TNUMBER -> value.todouble();
@@ -196,7 +196,7 @@ public final class LuaCompiler {
     long bytes = 256 + 8L * function.code.length;
     Object[] constants = new Object[function.k.length];
     for (int i = 0; i < constants.length; i++) {
-      constants[i] = original(function.k[i]);
+      constants[i] = restoreConstant(function.k[i]);
       bytes += 48 + (constants[i] instanceof String text ? text.length() : 0);
     }
     LuaCode[] functions = new LuaCode[function.p.length];
@@ -209,7 +209,7 @@ public final class LuaCompiler {
       var upvalue = function.upvalues[i];
       captures[i] =
           new LuaCode.Capture(
-              (String) original(upvalue.name),
+              (String) restoreConstant(upvalue.name),
               upvalue.instack,
               upvalue.idx,
               upvalue.name.tojstring().equals("_ENV"));
@@ -218,11 +218,12 @@ public final class LuaCompiler {
     LuaCode.Local[] locals = new LuaCode.Local[function.locvars.length];
     for (int i = 0; i < locals.length; i++) {
       var local = function.locvars[i];
-      locals[i] = new LuaCode.Local((String) original(local.varname), local.startpc, local.endpc);
+      locals[i] =
+          new LuaCode.Local((String) restoreConstant(local.varname), local.startpc, local.endpc);
       bytes += 72 + locals[i].name().length();
     }
     // The main chunk is variadic too, but has no parameters.
-    boolean hasArg = namesArg && function.is_vararg != 0 && function.numparams > 0;
+    boolean hasArg = usesArgName && function.is_vararg != 0 && function.numparams > 0;
     return new LuaCode(
         chunkName,
         function.code,
@@ -233,12 +234,12 @@ public final class LuaCompiler {
         locals,
         function.numparams - (hasArg ? 1 : 0),
         function.is_vararg != 0,
-        hasArg && !usesDots(function.code),
+        hasArg && !usesVarargs(function.code),
         function.maxstacksize,
         bytes + chunkName.length());
   }
 
-  private static boolean usesDots(int[] instructions) {
+  private static boolean usesVarargs(int[] instructions) {
     for (int pc = 0; pc < instructions.length; pc++) {
       int opcode = LuaCode.opcode(instructions[pc]);
       if (opcode == Lua.OP_VARARG) {
@@ -282,13 +283,13 @@ public final class LuaCompiler {
    * Feeds the rewritten source to LuaJ. After a syntax error, the read position identifies the
    * offending token.
    */
-  private final class Reading extends InputStream {
+  private final class SourceStream extends InputStream {
     int position;
 
     @Override
     @SuppressWarnings("InputStreamSlowMultibyteRead") // LuaJ reads single bytes.
     public int read() {
-      return position++ < copy.length() ? copy.charAt(position - 1) : -1;
+      return position++ < rewritten.length() ? rewritten.charAt(position - 1) : -1;
     }
   }
 }

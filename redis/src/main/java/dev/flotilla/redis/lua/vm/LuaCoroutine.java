@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
  * coroutine yields.
  */
 public final class LuaCoroutine extends LuaObject {
-  private static final int BYTES = 48;
+  private static final int SHALLOW_BYTES = 48;
 
   /** The marker result with which {@code coroutine.yield} stops the interpreter. */
   record Yielded(Object values) {}
@@ -17,12 +17,12 @@ public final class LuaCoroutine extends LuaObject {
   private int nesting;
 
   /** The coroutine's top frame while it is suspended, or its resumer's top frame while it runs. */
-  private @Nullable LuaFrame parked;
+  private @Nullable LuaFrame savedFrame;
 
   private @Nullable LuaCoroutine resumer;
 
   public LuaCoroutine(LuaBudget budget, LuaClosure body) {
-    super(budget, BYTES);
+    super(budget, SHALLOW_BYTES);
     this.body = body;
   }
 
@@ -47,13 +47,13 @@ public final class LuaCoroutine extends LuaObject {
     if (!status.equals("suspended")) {
       return new LuaError("cannot resume " + status(machine) + " coroutine");
     }
-    LuaFrame suspended = parked;
+    LuaFrame suspended = savedFrame;
     LuaFrame caller = machine.top;
-    int level = machine.nesting;
-    machine.nest();
+    int callerNesting = machine.nesting;
+    machine.enterNestedCall();
     nesting = machine.nesting;
     status = "normal";
-    parked = caller;
+    savedFrame = caller;
     resumer = machine.coroutine;
     machine.coroutine = this;
     machine.top = suspended;
@@ -66,13 +66,13 @@ public final class LuaCoroutine extends LuaObject {
       }
       results = machine.interpret();
     } catch (LuaError e) {
-      machine.unwind(null, level, e);
+      machine.unwind(null, callerNesting, e);
       results = e;
     }
     status = results instanceof Yielded ? "suspended" : "dead";
-    parked = machine.top;
+    savedFrame = machine.top;
     machine.top = caller;
-    machine.nesting = level;
+    machine.nesting = callerNesting;
     machine.coroutine = resumer;
     resumer = null;
     return results instanceof Yielded yielded ? yielded.values() : results;
@@ -85,9 +85,9 @@ public final class LuaCoroutine extends LuaObject {
 
   @Override
   void measure(LiveMemory memory) {
-    memory.add(BYTES);
-    memory.reach(body);
-    memory.reach(parked);
-    memory.reach(resumer);
+    memory.add(SHALLOW_BYTES);
+    memory.mark(body);
+    memory.mark(savedFrame);
+    memory.mark(resumer);
   }
 }

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The activation record of a call to a Lua function or a built-in function. */
 final class LuaFrame {
-  static final int BYTES = 80;
+  static final int SHALLOW_BYTES = 80;
 
   final LuaFunction function;
 
@@ -30,10 +30,10 @@ final class LuaFrame {
    * The variable number of values that a call or {@code ...} has produced for the next instruction
    * to consume.
    */
-  private Object[] spread = NONE;
+  private Object[] multiResults = NONE;
 
-  private int spreadAt;
-  private @Nullable Upvalue @Nullable [] open;
+  private int multiResultsRegister;
+  private @Nullable Upvalue @Nullable [] openUpvalues;
 
   LuaFrame(LuaFunction function, Object[] registers) {
     this.function = function;
@@ -48,10 +48,10 @@ final class LuaFrame {
     if (count == 1) {
       registers[register] = LuaValues.first(results);
     } else if (count < 0) {
-      spread = LuaValues.all(results);
-      spreadAt = register;
+      multiResults = LuaValues.toArray(results);
+      multiResultsRegister = register;
     } else if (count > 0) {
-      Object[] all = LuaValues.all(results);
+      Object[] all = LuaValues.toArray(results);
       for (int i = 0; i < count; i++) {
         registers[register + i] = i < all.length ? all[i] : NIL;
       }
@@ -70,49 +70,49 @@ final class LuaFrame {
    */
   Object[] take(int register, int count, LuaBudget budget) {
     if (count >= 0) {
-      budget.step(count / 16);
+      budget.chargeSteps(count / 16);
       return count == 0 ? NONE : Arrays.copyOfRange(registers, register, register + count);
     }
-    budget.step(spread.length / 16);
-    int fixed = spreadAt - register;
-    Object[] all = new Object[fixed + spread.length];
+    budget.chargeSteps(multiResults.length / 16);
+    int fixed = multiResultsRegister - register;
+    Object[] all = new Object[fixed + multiResults.length];
     System.arraycopy(registers, register, all, 0, fixed);
-    System.arraycopy(spread, 0, all, fixed, spread.length);
-    spread = NONE;
+    System.arraycopy(multiResults, 0, all, fixed, multiResults.length);
+    multiResults = NONE;
     return all;
   }
 
   Upvalue capture(int register) {
-    if (open == null) {
-      open = new Upvalue[registers.length];
+    if (openUpvalues == null) {
+      openUpvalues = new Upvalue[registers.length];
     }
-    Upvalue upvalue = open[register];
+    Upvalue upvalue = openUpvalues[register];
     if (upvalue == null) {
       upvalue = new Upvalue(registers, register);
-      open[register] = upvalue;
+      openUpvalues[register] = upvalue;
     }
     return upvalue;
   }
 
   void closeUpvalues(int from) {
-    if (open == null) {
+    if (openUpvalues == null) {
       return;
     }
-    for (int i = from; i < open.length; i++) {
-      Upvalue upvalue = open[i];
+    for (int i = from; i < openUpvalues.length; i++) {
+      Upvalue upvalue = openUpvalues[i];
       if (upvalue != null) {
         upvalue.close();
-        open[i] = null;
+        openUpvalues[i] = null;
       }
     }
   }
 
   void measure(LiveMemory memory) {
-    memory.add(BYTES);
-    memory.reach(function);
-    memory.reach(registers);
-    memory.reach(varargs);
-    memory.reach(spread);
-    memory.reach(caller);
+    memory.add(SHALLOW_BYTES);
+    memory.mark(function);
+    memory.mark(registers);
+    memory.mark(varargs);
+    memory.mark(multiResults);
+    memory.mark(caller);
   }
 }

@@ -16,7 +16,7 @@ import org.luaj.vm2.Lua;
  */
 final class LuaInterpreter {
   /** A sentinel result which indicates that a call or a return has changed the top frame. */
-  private static final Object SWITCHED = new Object();
+  private static final Object FRAME_SWITCHED = new Object();
 
   private final LuaMachine machine;
   private final LuaBudget budget;
@@ -33,7 +33,7 @@ final class LuaInterpreter {
     Object results;
     do {
       results = run(requireNonNull(machine.top));
-    } while (results == SWITCHED);
+    } while (results == FRAME_SWITCHED);
     return results;
   }
 
@@ -46,9 +46,9 @@ final class LuaInterpreter {
     while (true) {
       int i = code[pc++];
       frame.pc = pc;
-      budget.step(1);
+      budget.chargeSteps(1);
       if (budget.shouldMeasure()) {
-        machine.measure();
+        machine.measureLiveMemory();
       }
       int a = LuaCode.a(i);
       int b = LuaCode.b(i);
@@ -65,13 +65,13 @@ final class LuaInterpreter {
         case Lua.OP_GETUPVAL -> r[a] = closure.upvalues[b].get();
         case Lua.OP_SETUPVAL -> closure.upvalues[b].slots[closure.upvalues[b].index] = r[a];
         case Lua.OP_GETTABUP ->
-            r[a] = operators.index(closure.upvalues[b].get(), operand(r, k, c), upvalue(b));
+            r[a] = operators.index(closure.upvalues[b].get(), operand(r, k, c), upvalueOperand(b));
         case Lua.OP_GETTABLE -> r[a] = operators.index(r[b], operand(r, k, c), b);
         case Lua.OP_SETTABUP ->
             operators.assign(
-                closure.upvalues[a].get(), operand(r, k, b), operand(r, k, c), upvalue(a));
+                closure.upvalues[a].get(), operand(r, k, b), operand(r, k, c), upvalueOperand(a));
         case Lua.OP_SETTABLE -> operators.assign(r[a], operand(r, k, b), operand(r, k, c), a);
-        case Lua.OP_NEWTABLE -> r[a] = new LuaTable(budget, size(b), size(c));
+        case Lua.OP_NEWTABLE -> r[a] = new LuaTable(budget, decodeSize(b), decodeSize(c));
         case Lua.OP_SELF -> {
           Object self = r[b];
           r[a] = operators.index(self, operand(r, k, c), b);
@@ -84,15 +84,16 @@ final class LuaInterpreter {
         case Lua.OP_LEN -> r[a] = operators.length(r[b], b);
         case Lua.OP_CONCAT -> r[a] = operators.concatenate(r, b, c);
         case Lua.OP_JMP -> {
-          pc += LuaCode.jump(i);
+          pc += LuaCode.jumpOffset(i);
           if (a > 0) {
             frame.closeUpvalues(a - 1);
           }
         }
-        case Lua.OP_EQ -> pc += skip(operators.equal(operand(r, k, b), operand(r, k, c)), a);
-        case Lua.OP_LT -> pc += skip(operators.less(operand(r, k, b), operand(r, k, c)), a);
-        case Lua.OP_LE -> pc += skip(operators.atMost(operand(r, k, b), operand(r, k, c)), a);
-        case Lua.OP_TEST -> pc += skip(isTrue(r[a]), c);
+        case Lua.OP_EQ -> pc += skipCount(operators.equal(operand(r, k, b), operand(r, k, c)), a);
+        case Lua.OP_LT -> pc += skipCount(operators.less(operand(r, k, b), operand(r, k, c)), a);
+        case Lua.OP_LE ->
+            pc += skipCount(operators.lessOrEqual(operand(r, k, b), operand(r, k, c)), a);
+        case Lua.OP_TEST -> pc += skipCount(isTrue(r[a]), c);
         case Lua.OP_TESTSET -> {
           if (isTrue(r[b]) == (c != 0)) {
             r[a] = r[b];
@@ -102,39 +103,39 @@ final class LuaInterpreter {
         }
         case Lua.OP_CALL, Lua.OP_TAILCALL -> {
           Object results = call(frame, a, b - 1, opcode == Lua.OP_TAILCALL);
-          if (results == SWITCHED || results instanceof LuaCoroutine.Yielded) {
+          if (results == FRAME_SWITCHED || results instanceof LuaCoroutine.Yielded) {
             return results;
           }
           frame.store(results, a, c - 1);
         }
         case Lua.OP_RETURN -> {
-          return leave(frame, b == 2 ? r[a] : frame.take(a, b - 1, budget));
+          return returnFrom(frame, b == 2 ? r[a] : frame.take(a, b - 1, budget));
         }
         case Lua.OP_FORPREP -> {
           prepareLoop(r, a);
-          pc += LuaCode.jump(i);
+          pc += LuaCode.jumpOffset(i);
         }
         case Lua.OP_FORLOOP -> {
           double step = (Double) r[a + 2];
           double next = (Double) r[a] + step;
           if (step > 0 ? next <= (Double) r[a + 1] : next >= (Double) r[a + 1]) {
             r[a + 3] = r[a] = next;
-            pc += LuaCode.jump(i);
+            pc += LuaCode.jumpOffset(i);
           }
         }
         case Lua.OP_TFORCALL -> frame.store(machine.call(r[a], r[a + 1], r[a + 2]), a + 3, c);
         case Lua.OP_TFORLOOP -> {
           if (r[a + 1] != NIL) {
             r[a] = r[a + 1];
-            pc += LuaCode.jump(i);
+            pc += LuaCode.jumpOffset(i);
           }
         }
         case Lua.OP_SETLIST ->
-            fill(
+            setList(
                 (LuaTable) r[a],
                 c == 0 ? code[pc++] : c,
                 frame.take(a + 1, b == 0 ? -1 : b, budget));
-        case Lua.OP_CLOSURE -> r[a] = close(frame, closure, LuaCode.bx(i));
+        case Lua.OP_CLOSURE -> r[a] = newClosure(frame, closure, LuaCode.bx(i));
         case Lua.OP_VARARG -> frame.store(frame.varargs, a, b - 1);
         default -> throw new IllegalStateException("unknown instruction " + opcode);
       }
@@ -156,17 +157,17 @@ final class LuaInterpreter {
       machine.top = frame.caller;
     }
     machine.enter((LuaClosure) callee, arguments).returnsToJava = tail && frame.returnsToJava;
-    return SWITCHED;
+    return FRAME_SWITCHED;
   }
 
-  private Object leave(LuaFrame frame, Object results) {
+  private Object returnFrom(LuaFrame frame, Object results) {
     frame.closeUpvalues(0);
     machine.top = frame.caller;
     if (frame.returnsToJava) {
       return results;
     }
     requireNonNull(frame.caller).receive(results);
-    return SWITCHED;
+    return FRAME_SWITCHED;
   }
 
   private void prepareLoop(Object[] r, int a) {
@@ -185,7 +186,7 @@ final class LuaInterpreter {
     return number;
   }
 
-  private static void fill(LuaTable table, int batch, Object[] items) {
+  private static void setList(LuaTable table, int batch, Object[] items) {
     int before = (batch - 1) * Lua.LFIELDS_PER_FLUSH;
     table.reserve(before + items.length);
     for (int i = 0; i < items.length; i++) {
@@ -193,7 +194,7 @@ final class LuaInterpreter {
     }
   }
 
-  private LuaClosure close(LuaFrame frame, LuaClosure outer, int function) {
+  private LuaClosure newClosure(LuaFrame frame, LuaClosure outer, int function) {
     LuaCode code = outer.code.functions()[function];
     Upvalue[] upvalues = new Upvalue[code.captures().length];
     for (int i = 0; i < upvalues.length; i++) {
@@ -208,11 +209,11 @@ final class LuaInterpreter {
     return index < Lua.BITRK ? registers[index] : constants[index - Lua.BITRK];
   }
 
-  private static int upvalue(int index) {
+  private static int upvalueOperand(int index) {
     return LuaVariable.FIRST_UPVALUE + index;
   }
 
-  private static int skip(boolean outcome, int expected) {
+  private static int skipCount(boolean outcome, int expected) {
     return outcome == (expected != 0) ? 0 : 1;
   }
 
@@ -220,7 +221,7 @@ final class LuaInterpreter {
    * Decodes a table size hint in Lua's "floating point byte" format, with three bits of mantissa
    * and five of exponent.
    */
-  private static int size(int packed) {
+  private static int decodeSize(int packed) {
     return packed < 8 ? packed : ((packed & 7) + 8) << ((packed >> 3) - 1);
   }
 }

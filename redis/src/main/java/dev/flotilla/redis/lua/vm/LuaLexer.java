@@ -33,20 +33,20 @@ final class LuaLexer {
   }
 
   private final String source;
-  private final String name;
-  private int at;
+  private final String chunkName;
+  private int position;
   private int line = 1;
 
-  LuaLexer(String source, String name) {
+  LuaLexer(String source, String chunkName) {
     this.source = source;
-    this.name = name;
+    this.chunkName = chunkName;
   }
 
   List<Token> tokens(int limit) {
     List<Token> tokens = new ArrayList<>();
     for (Token token = next(); token != null; token = next()) {
       if (tokens.size() == limit) {
-        throw new LuaError(name + ":" + line + ": chunk has more than " + limit + " tokens");
+        throw new LuaError(chunkName + ":" + line + ": chunk has more than " + limit + " tokens");
       }
       tokens.add(token);
     }
@@ -59,57 +59,58 @@ final class LuaLexer {
   }
 
   private @Nullable Token next() {
-    skipBlanks();
-    int from = at;
+    skipWhitespaceAndComments();
+    int from = position;
     int c = peek(0);
     if (c == END) {
       return null;
     }
     if (isDigit(c) || (c == '.' && isDigit(peek(1)))) {
-      return token(Kind.NUMBER, number(), from);
+      return token(Kind.NUMBER, readNumber(), from);
     }
     if (isWordPart(c)) {
       skipWord();
-      String word = source.substring(from, at);
+      String word = source.substring(from, position);
       return token(KEYWORDS.contains(word) ? Kind.SYMBOL : Kind.NAME, word, from);
     }
     if (c == '"' || c == '\'') {
-      return token(Kind.STRING, quoted(), from);
+      return token(Kind.STRING, readQuotedString(), from);
     }
     if (c == '[' && (peek(1) == '[' || peek(1) == '=')) {
-      int level = level();
+      int level = longBracketLevel();
       if (peek(level + 1) != '[') {
-        throw error("invalid long string delimiter", source.substring(at, at + level + 1));
+        throw error(
+            "invalid long string delimiter", source.substring(position, position + level + 1));
       }
-      return token(Kind.STRING, bracketed(level, "string"), from);
+      return token(Kind.STRING, readLongString(level, "string"), from);
     }
     for (String symbol : LONG_SYMBOLS) {
-      if (source.startsWith(symbol, at)) {
-        at += symbol.length();
+      if (source.startsWith(symbol, position)) {
+        position += symbol.length();
         return token(Kind.SYMBOL, symbol, from);
       }
     }
-    at++;
+    position++;
     return token(Kind.SYMBOL, String.valueOf((char) c), from);
   }
 
   private Token token(Kind kind, Object value, int from) {
-    return new Token(kind, value, from, at, line);
+    return new Token(kind, value, from, position, line);
   }
 
-  private void skipBlanks() {
+  private void skipWhitespaceAndComments() {
     while (true) {
       if (isNewline(peek(0))) {
-        newline();
+        skipNewline();
       } else if (LuaNumbers.isSpace(peek(0))) {
-        at++;
+        position++;
       } else if (peek(0) == '-' && peek(1) == '-') {
-        at += 2;
-        if (peek(0) == '[' && peek(level() + 1) == '[') {
-          bracketed(level(), "comment");
+        position += 2;
+        if (peek(0) == '[' && peek(longBracketLevel() + 1) == '[') {
+          readLongString(longBracketLevel(), "comment");
         } else {
           while (peek(0) != END && !isNewline(peek(0))) {
-            at++;
+            position++;
           }
         }
       } else {
@@ -118,16 +119,16 @@ final class LuaLexer {
     }
   }
 
-  private Double number() {
-    int from = at;
+  private Double readNumber() {
+    int from = position;
     while (isDigit(peek(0)) || peek(0) == '.') {
-      at++;
+      position++;
     }
     if ((peek(0) | 0x20) == 'e') {
-      at += peek(1) == '+' || peek(1) == '-' ? 2 : 1;
+      position += peek(1) == '+' || peek(1) == '-' ? 2 : 1;
     }
     skipWord();
-    String text = source.substring(from, at);
+    String text = source.substring(from, position);
     Double number = LuaNumbers.parse(text);
     if (number == null) {
       throw error("malformed number", text);
@@ -135,66 +136,66 @@ final class LuaLexer {
     return number;
   }
 
-  private String quoted() {
-    char quote = source.charAt(at++);
+  private String readQuotedString() {
+    char quote = source.charAt(position++);
     StringBuilder text = new StringBuilder();
     while (peek(0) != quote) {
       int c = peek(0);
       if (c == END || isNewline(c)) {
         throw error("unfinished string", c == END ? "<eof>" : quote + text.toString());
       }
-      at++;
+      position++;
       if (c != '\\') {
         text.append((char) c);
       } else if (peek(0) != END) {
-        int escaped = escape();
+        int escaped = readEscape();
         if (escaped > 255) {
           throw error("escape sequence too large", quote + text.toString());
         }
         text.append((char) escaped);
       }
     }
-    at++;
+    position++;
     return text.toString();
   }
 
-  private int escape() {
+  private int readEscape() {
     int c = peek(0);
     if (isNewline(c)) {
-      newline();
+      skipNewline();
       return '\n';
     }
     if (!isDigit(c)) {
-      at++;
-      int known = "abtnvfr".indexOf(c);
-      return known < 0 ? c : 7 + known;
+      position++;
+      int escapeIndex = "abtnvfr".indexOf(c);
+      return escapeIndex < 0 ? c : 7 + escapeIndex;
     }
     int code = 0;
     for (int i = 0; i < 3 && isDigit(peek(0)); i++) {
-      code = 10 * code + source.charAt(at++) - '0';
+      code = 10 * code + source.charAt(position++) - '0';
     }
     return code;
   }
 
-  private String bracketed(int level, String what) {
-    at += level + 2;
+  private String readLongString(int level, String construct) {
+    position += level + 2;
     if (isNewline(peek(0))) {
-      newline();
+      skipNewline();
     }
     StringBuilder text = new StringBuilder();
-    while (peek(0) != ']' || level() != level || peek(level + 1) != ']') {
+    while (peek(0) != ']' || longBracketLevel() != level || peek(level + 1) != ']') {
       if (peek(0) == END) {
-        throw error("unfinished long " + what, "<eof>");
+        throw error("unfinished long " + construct, "<eof>");
       } else if (level == 0 && peek(0) == '[' && peek(1) == '[') {
         throw error("nesting of [[...]] is deprecated", "[");
       } else if (isNewline(peek(0))) {
-        newline();
+        skipNewline();
         text.append('\n');
       } else {
-        text.append(source.charAt(at++));
+        text.append(source.charAt(position++));
       }
     }
-    at += level + 2;
+    position += level + 2;
     return text.toString();
   }
 
@@ -202,7 +203,7 @@ final class LuaLexer {
    * Returns the level of the long bracket at the current position, which is its number of equals
    * signs.
    */
-  private int level() {
+  private int longBracketLevel() {
     int level = 0;
     while (peek(level + 1) == '=') {
       level++;
@@ -210,23 +211,23 @@ final class LuaLexer {
     return level;
   }
 
-  private void newline() {
-    at += isNewline(peek(1)) && peek(1) != peek(0) ? 2 : 1;
+  private void skipNewline() {
+    position += isNewline(peek(1)) && peek(1) != peek(0) ? 2 : 1;
     line++;
   }
 
   private void skipWord() {
     while (isWordPart(peek(0))) {
-      at++;
+      position++;
     }
   }
 
   private int peek(int ahead) {
-    return at + ahead < source.length() ? source.charAt(at + ahead) : END;
+    return position + ahead < source.length() ? source.charAt(position + ahead) : END;
   }
 
   private LuaError error(String problem, String near) {
-    return new LuaError(name + ":" + line + ": " + problem + " near '" + near + "'");
+    return new LuaError(chunkName + ":" + line + ": " + problem + " near '" + near + "'");
   }
 
   private static boolean isDigit(int c) {

@@ -32,7 +32,7 @@ public class LuaMachine {
   @Nullable LuaFrame top;
   @Nullable LuaCoroutine coroutine;
   int nesting;
-  private int unreachableHolders;
+  private int measurementPauses;
 
   @SuppressWarnings("this-escape") // The helpers only store the reference.
   public LuaMachine(LuaBudget budget, LuaTable globals, LuaTable stringMetatable) {
@@ -65,7 +65,7 @@ public class LuaMachine {
           operators.callHandler(function, LuaVariable.UNNAMED),
           LuaValues.prepend(function, arguments));
     }
-    nest();
+    enterNestedCall();
     Object results;
     if (function instanceof LuaClosure closure) {
       enter(closure, arguments).returnsToJava = true;
@@ -93,12 +93,12 @@ public class LuaMachine {
    * Runs Lua code while Java holds charged memory that no Lua value references, such as a buffer.
    * Live memory is not measured meanwhile, because the measurement would miss that memory.
    */
-  public final <T> T holdingMemory(Supplier<T> work) {
-    unreachableHolders++;
+  public final <T> T withMeasurementPaused(Supplier<T> work) {
+    measurementPauses++;
     try {
       return work.get();
     } finally {
-      unreachableHolders--;
+      measurementPauses--;
     }
   }
 
@@ -117,7 +117,7 @@ public class LuaMachine {
   /** Converts a number or a numeric string to a number, and returns null for any other value. */
   public final @Nullable Double toNumber(Object value) {
     if (value instanceof String text) {
-      budget.step(1 + text.length() / 2);
+      budget.chargeSteps(1 + text.length() / 2);
       return LuaNumbers.parse(text);
     }
     return value instanceof Double number ? number : null;
@@ -126,7 +126,7 @@ public class LuaMachine {
   /** Converts a string or a number to a string, and returns null for any other value. */
   public final @Nullable String toText(Object value) {
     if (value instanceof Double number) {
-      return counted(LuaNumbers.general(number, LuaNumbers.DIGITS, budget));
+      return chargeString(LuaNumbers.formatGeneral(number, LuaNumbers.DIGITS, budget));
     }
     return value instanceof String text ? text : null;
   }
@@ -135,7 +135,7 @@ public class LuaMachine {
    * Charges the budget for a string that has already been created, and returns the string. Use this
    * only for strings that cannot be much longer than one that is already charged.
    */
-  public final String counted(String text) {
+  public final String chargeString(String text) {
     budget.allocateString(text.length());
     return text;
   }
@@ -148,9 +148,9 @@ public class LuaMachine {
     LuaFrame frame = frameAt(level);
     if (frame != null && frame.function instanceof LuaClosure closure) {
       String name = LuaCode.shortName(closure.code.source());
-      return new LuaError(counted(name + ":" + lineOf(frame, closure) + ": " + message));
+      return new LuaError(chargeString(name + ":" + lineOf(frame, closure) + ": " + message));
     }
-    return new LuaError(counted(message));
+    return new LuaError(chargeString(message));
   }
 
   /**
@@ -169,7 +169,7 @@ public class LuaMachine {
   final @Nullable LuaFrame frameAt(int level) {
     LuaFrame frame = top;
     for (int i = 0; i < level && frame != null; i++) {
-      budget.step(1);
+      budget.chargeSteps(1);
       frame = frame.caller;
     }
     return frame;
@@ -182,7 +182,8 @@ public class LuaMachine {
   final LuaFrame enter(LuaClosure closure, Object[] arguments) {
     LuaCode code = closure.code;
     int extra = code.variadic() ? Math.max(0, arguments.length - code.parameters()) : 0;
-    budget.allocate(LuaFrame.BYTES + 8L * code.registers() + (long) LuaTable.SLOT_BYTES * extra);
+    budget.allocate(
+        LuaFrame.SHALLOW_BYTES + 8L * code.registers() + (long) LuaTable.SLOT_BYTES * extra);
     LuaFrame frame = new LuaFrame(closure, new Object[code.registers()]);
     for (int i = 0; i < code.parameters(); i++) {
       frame.registers[i] = i < arguments.length ? arguments[i] : NIL;
@@ -198,7 +199,7 @@ public class LuaMachine {
   }
 
   private LuaTable argTable(Object[] values) {
-    budget.step(values.length / 2);
+    budget.chargeSteps(values.length / 2);
     LuaTable table = new LuaTable(budget, values.length, 1);
     for (int i = 0; i < values.length; i++) {
       table.set(i + 1, values[i]);
@@ -208,7 +209,7 @@ public class LuaMachine {
   }
 
   final Object callBuiltin(LuaBuiltin builtin, Object[] arguments) {
-    budget.step(2 + arguments.length / 2);
+    budget.chargeSteps(2 + arguments.length / 2);
     LuaFrame frame = new LuaFrame(builtin, arguments);
     push(frame);
     Object results = builtin.body.call(new LuaArguments(this, arguments));
@@ -229,7 +230,7 @@ public class LuaMachine {
     return interpreter.run();
   }
 
-  final void nest() {
+  final void enterNestedCall() {
     if (++nesting > MAX_NESTING) {
       throw new ScriptLimitException(
           MAX_NESTING + " nested calls through libraries or metamethods");
@@ -237,7 +238,7 @@ public class LuaMachine {
   }
 
   final void unwind(@Nullable LuaFrame frame, int level, LuaError cause) {
-    budget.step((long) ERROR_STEPS * (1 + nesting - level));
+    budget.chargeSteps((long) ERROR_STEPS * (1 + nesting - level));
     if (cause.value() instanceof String message) {
       budget.allocateString(message.length());
     }
@@ -249,13 +250,13 @@ public class LuaMachine {
    * Measures the reachable memory, so that garbage is no longer charged. Call this only between two
    * instructions, when everything in use is reachable from the frames.
    */
-  final void measure() {
-    if (unreachableHolders == 0) {
+  final void measureLiveMemory() {
+    if (measurementPauses == 0) {
       LiveMemory memory = new LiveMemory(budget);
-      memory.reach(globals);
-      memory.reach(top);
-      memory.reach(coroutine);
-      budget.measured(memory.total());
+      memory.mark(globals);
+      memory.mark(top);
+      memory.mark(coroutine);
+      budget.recordMeasurement(memory.total());
     }
   }
 }

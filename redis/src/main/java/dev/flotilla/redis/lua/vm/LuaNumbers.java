@@ -29,52 +29,54 @@ public final class LuaNumbers {
   }
 
   /** Formats a number like {@code %.Ng}, where N is {@code digits}. */
-  public static String general(double value, int digits, LuaBudget budget) {
+  public static String formatGeneral(double value, int digits, LuaBudget budget) {
     long whole = (long) value;
     if (whole == value && whole != 0 && Math.abs(value) < 1e17) {
       String text = Long.toString(whole);
       if (text.length() - (whole < 0 ? 1 : 0) <= digits) {
-        budget.step(2);
+        budget.chargeSteps(2);
         return text;
       }
     }
-    return general(value, digits, false, budget);
+    return formatGeneral(value, digits, false, budget);
   }
 
   /** Formats a number like {@code %.Ng}, or like {@code %#.Ng} if trailing zeros are kept. */
-  public static String general(double value, int digits, boolean zeros, LuaBudget budget) {
+  public static String formatGeneral(
+      double value, int digits, boolean keepTrailingZeros, LuaBudget budget) {
     if (!Double.isFinite(value)) {
-      return notFinite(value);
+      return formatNonFinite(value);
     }
-    if (value == 0 && !zeros) {
+    if (value == 0 && !keepTrailingZeros) {
       return sign(value) + "0";
     }
     BigDecimal rounded = round(value, digits, budget);
     int exponent = exponent(rounded);
     boolean plain = exponent >= -4 && exponent < digits;
-    BigDecimal shown = plain ? rounded : rounded.movePointLeft(exponent);
-    shown =
-        zeros
-            ? shown.setScale(digits - 1 - (plain ? exponent : 0), RoundingMode.HALF_EVEN)
-            : shown.stripTrailingZeros();
-    return sign(value) + shown.toPlainString() + (plain ? "" : suffix(exponent));
+    BigDecimal mantissa = plain ? rounded : rounded.movePointLeft(exponent);
+    mantissa =
+        keepTrailingZeros
+            ? mantissa.setScale(digits - 1 - (plain ? exponent : 0), RoundingMode.HALF_EVEN)
+            : mantissa.stripTrailingZeros();
+    return sign(value) + mantissa.toPlainString() + (plain ? "" : exponentSuffix(exponent));
   }
 
   /** Formats a number like {@code %.Ne}, where N is {@code decimals}. */
-  public static String scientific(double value, int decimals, LuaBudget budget) {
+  public static String formatScientific(double value, int decimals, LuaBudget budget) {
     if (!Double.isFinite(value)) {
-      return notFinite(value);
+      return formatNonFinite(value);
     }
     BigDecimal rounded = round(value, decimals + 1, budget);
     int exponent = exponent(rounded);
-    BigDecimal shown = rounded.movePointLeft(exponent).setScale(decimals, RoundingMode.HALF_EVEN);
-    return sign(value) + shown.toPlainString() + suffix(exponent);
+    BigDecimal mantissa =
+        rounded.movePointLeft(exponent).setScale(decimals, RoundingMode.HALF_EVEN);
+    return sign(value) + mantissa.toPlainString() + exponentSuffix(exponent);
   }
 
   /** Formats a number like {@code %.Nf}, where N is {@code decimals}. */
-  public static String fixed(double value, int decimals, LuaBudget budget) {
+  public static String formatFixed(double value, int decimals, LuaBudget budget) {
     if (!Double.isFinite(value)) {
-      return notFinite(value);
+      return formatNonFinite(value);
     }
     return sign(value)
         + exact(value, decimals, budget).setScale(decimals, RoundingMode.HALF_EVEN).toPlainString();
@@ -85,7 +87,7 @@ public final class LuaNumbers {
   }
 
   private static BigDecimal exact(double value, int digits, LuaBudget budget) {
-    budget.step(40L + 2L * digits + (value == 0 ? 0 : Math.abs(Math.getExponent(value))));
+    budget.chargeSteps(40L + 2L * digits + (value == 0 ? 0 : Math.abs(Math.getExponent(value))));
     return new BigDecimal(Math.abs(value));
   }
 
@@ -93,7 +95,7 @@ public final class LuaNumbers {
     return number.signum() == 0 ? 0 : number.precision() - number.scale() - 1;
   }
 
-  private static String suffix(int exponent) {
+  private static String exponentSuffix(int exponent) {
     int size = Math.abs(exponent);
     return (exponent < 0 ? "e-" : "e+") + (size < 10 ? "0" : "") + size;
   }
@@ -106,7 +108,7 @@ public final class LuaNumbers {
    * Formats an infinity or a NaN. The sign of a NaN depends on the CPU, so this always prints the
    * negative NaN that 0/0 produces on x86-64.
    */
-  private static String notFinite(double value) {
+  private static String formatNonFinite(double value) {
     return Double.isNaN(value) ? "-nan" : sign(value) + "inf";
   }
 
@@ -128,7 +130,7 @@ public final class LuaNumbers {
    */
   public static int endOfNumber(String text, int from) {
     int start = skipSign(text, from);
-    int first = at(text, start) | 0x20;
+    int first = charAtOrNul(text, start) | 0x20;
     if (first == 'i' || first == 'n') {
       for (String word : new String[] {"infinity", "inf", "nan"}) {
         if (text.regionMatches(true, start, word, 0, word.length())) {
@@ -168,7 +170,7 @@ public final class LuaNumbers {
 
   public static int skipSpaces(String text, int from) {
     int at = from;
-    while (isSpace(at(text, at))) {
+    while (isSpace(charAtOrNul(text, at))) {
       at++;
     }
     return at;
@@ -177,14 +179,14 @@ public final class LuaNumbers {
   private static int endOfDigits(String text, int from, int radix, char exponentMark) {
     int end = skipDigits(text, from, radix);
     int digits = end - from;
-    if (at(text, end) == '.') {
+    if (charAtOrNul(text, end) == '.') {
       end = skipDigits(text, end + 1, radix);
       digits = end - from - 1;
     }
     if (digits == 0) {
       return from;
     }
-    if ((at(text, end) | 0x20) != exponentMark) {
+    if ((charAtOrNul(text, end) | 0x20) != exponentMark) {
       return end;
     }
     int exponent = skipSign(text, end + 1);
@@ -193,22 +195,22 @@ public final class LuaNumbers {
   }
 
   private static boolean isHex(String text, int at) {
-    return at(text, at) == '0' && (at(text, at + 1) | 0x20) == 'x';
+    return charAtOrNul(text, at) == '0' && (charAtOrNul(text, at + 1) | 0x20) == 'x';
   }
 
   private static int skipSign(String text, int at) {
-    return at(text, at) == '-' || at(text, at) == '+' ? at + 1 : at;
+    return charAtOrNul(text, at) == '-' || charAtOrNul(text, at) == '+' ? at + 1 : at;
   }
 
   private static int skipDigits(String text, int from, int radix) {
     int at = from;
-    while (Character.digit(at(text, at), radix) >= 0) {
+    while (Character.digit(charAtOrNul(text, at), radix) >= 0) {
       at++;
     }
     return at;
   }
 
-  private static char at(String text, int index) {
+  private static char charAtOrNul(String text, int index) {
     return index < text.length() ? text.charAt(index) : 0;
   }
 }

@@ -15,7 +15,7 @@ public abstract class LuaObject {
    * The number of the last {@link LiveMemory} measurement that reached this object, which serves as
    * its mark bit.
    */
-  int measured;
+  int lastMeasurement;
 
   LuaObject(LuaBudget budget, int bytes) {
     budget.allocate(bytes);

@@ -48,7 +48,7 @@ public final class LuaOperators {
       if (handler instanceof LuaFunction) {
         return first(machine.call(handler, target, key));
       }
-      budget.step(1);
+      budget.chargeSteps(1);
       target = handler;
     }
     throw machine.error(0, "loop in gettable");
@@ -73,7 +73,7 @@ public final class LuaOperators {
         machine.call(handler, target, key, value);
         return;
       }
-      budget.step(1);
+      budget.chargeSteps(1);
       target = handler;
     }
     throw machine.error(0, "loop in settable");
@@ -99,7 +99,7 @@ public final class LuaOperators {
     if (x != null && y != null) {
       return compute(opcode, x, y);
     }
-    Object handler = eitherHandler(left, right, eventOf(opcode));
+    Object handler = eitherHandler(left, right, metamethodName(opcode));
     if (handler == NIL) {
       throw x == null
           ? typeError("perform arithmetic on", left, leftOperand)
@@ -122,11 +122,11 @@ public final class LuaOperators {
 
   /** Computes C's {@code pow}, which differs from Java's when the base is 1 or -1. */
   public double power(double x, double y) {
-    budget.step(8);
+    budget.chargeSteps(8);
     return x == 1 || (x == -1 && Double.isInfinite(y)) ? 1 : StrictMath.pow(x, y);
   }
 
-  private static String eventOf(int opcode) {
+  private static String metamethodName(int opcode) {
     return switch (opcode) {
       case Lua.OP_ADD -> "__add";
       case Lua.OP_SUB -> "__sub";
@@ -154,7 +154,7 @@ public final class LuaOperators {
     int last = to;
     while (last > from) {
       int start = last + 1;
-      while (start > from && isText(registers[start - 1])) {
+      while (start > from && isStringOrNumber(registers[start - 1])) {
         start--;
       }
       if (start < last) {
@@ -163,8 +163,8 @@ public final class LuaOperators {
       } else {
         Object handler = eitherHandler(registers[last - 1], registers[last], "__concat");
         if (handler == NIL) {
-          int wrong = isText(registers[last - 1]) ? last : last - 1;
-          throw typeError("concatenate", registers[wrong], wrong);
+          int invalidRegister = isStringOrNumber(registers[last - 1]) ? last : last - 1;
+          throw typeError("concatenate", registers[invalidRegister], invalidRegister);
         }
         registers[last - 1] = first(machine.call(handler, registers[last - 1], registers[last]));
         last--;
@@ -180,20 +180,20 @@ public final class LuaOperators {
       parts[i] = requireNonNull(machine.toText(registers[from + i]));
       length += parts[i].length();
     }
-    budget.step(parts.length);
+    budget.chargeSteps(parts.length);
     budget.allocateString(length);
     return parts.length == 2 ? parts[0].concat(parts[1]) : String.join("", parts);
   }
 
-  private static boolean isText(Object value) {
+  private static boolean isStringOrNumber(Object value) {
     return value instanceof String || value instanceof Double;
   }
 
   boolean equal(Object left, Object right) {
     if (left instanceof String a && right instanceof String b && a.length() == b.length()) {
-      budget.scan(a.length());
+      budget.chargeScan(a.length());
     }
-    if (LuaValues.same(left, right)) {
+    if (LuaValues.rawEquals(left, right)) {
       return true;
     }
     Object handler = left instanceof LuaTable ? commonHandler(left, right, "__eq") : NIL;
@@ -214,7 +214,7 @@ public final class LuaOperators {
     return isTrue(first(machine.call(handler, left, right)));
   }
 
-  boolean atMost(Object left, Object right) {
+  boolean lessOrEqual(Object left, Object right) {
     if (left instanceof Double x && right instanceof Double y) {
       return x <= y;
     }
@@ -232,7 +232,7 @@ public final class LuaOperators {
   }
 
   private int compare(String a, String b) {
-    budget.scan(Math.min(a.length(), b.length()));
+    budget.chargeScan(Math.min(a.length(), b.length()));
     return a.compareTo(b);
   }
 
@@ -251,7 +251,7 @@ public final class LuaOperators {
 
   private Object commonHandler(Object left, Object right, String event) {
     Object handler = machine.metamethod(left, event);
-    return handler != NIL && LuaValues.same(handler, machine.metamethod(right, event))
+    return handler != NIL && LuaValues.rawEquals(handler, machine.metamethod(right, event))
         ? handler
         : NIL;
   }

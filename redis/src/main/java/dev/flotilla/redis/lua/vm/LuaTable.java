@@ -19,7 +19,7 @@ public final class LuaTable extends LuaObject {
   /** The estimated size of a reference plus the boxed number that it may point to. */
   static final int SLOT_BYTES = 28;
 
-  private static final int BYTES = 112;
+  private static final int BASE_BYTES = 112;
   private static final int LINK_BYTES = 8;
   private static final int[] NO_LINKS = {};
 
@@ -44,13 +44,13 @@ public final class LuaTable extends LuaObject {
   private int[] links = NO_LINKS;
 
   public LuaTable(LuaBudget budget) {
-    super(budget, BYTES);
+    super(budget, BASE_BYTES);
     this.budget = budget;
   }
 
-  public LuaTable(LuaBudget budget, int arraySize, int otherKeys) {
+  public LuaTable(LuaBudget budget, int arraySize, int hashSize) {
     this(budget);
-    resize(arraySize, otherKeys);
+    resize(arraySize, hashSize);
   }
 
   /**
@@ -87,22 +87,24 @@ public final class LuaTable extends LuaObject {
   }
 
   public void metatable(@Nullable LuaTable table) {
-    writable();
+    requireWritable();
     metatable = table;
   }
 
   public Object get(int index) {
-    return index > 0 && index <= array.length ? loaded(array[index - 1]) : lookUp((double) index);
+    return index > 0 && index <= array.length
+        ? toLuaValue(array[index - 1])
+        : lookUp((double) index);
   }
 
   public Object get(Object key) {
     int index = arrayIndex(key);
-    return index > 0 && index <= array.length ? loaded(array[index - 1]) : lookUp(key);
+    return index > 0 && index <= array.length ? toLuaValue(array[index - 1]) : lookUp(key);
   }
 
   public void set(int index, Object value) {
     if (index > 0 && index <= array.length) {
-      writable();
+      requireWritable();
       array[index - 1] = value;
     } else {
       set((Object) (double) index, value);
@@ -111,7 +113,7 @@ public final class LuaTable extends LuaObject {
 
   /** Stores a value. The key must be neither nil nor NaN. */
   public void set(Object key, Object value) {
-    writable();
+    requireWritable();
     int index = arrayIndex(key);
     if (index > 0 && index <= array.length) {
       array[index - 1] = value;
@@ -122,9 +124,9 @@ public final class LuaTable extends LuaObject {
       values[entry] = value;
     } else if (value != NIL) {
       if (entries == keys.length) {
-        makeRoom(index);
+        rehash(index);
       }
-      place(key, value);
+      insert(key, value);
     }
   }
 
@@ -143,7 +145,7 @@ public final class LuaTable extends LuaObject {
       while (get(absent) != NIL) {
         present = absent;
         if (absent > Integer.MAX_VALUE / 2) {
-          return firstGap();
+          return lengthByLinearScan();
         }
         absent *= 2;
       }
@@ -163,7 +165,7 @@ public final class LuaTable extends LuaObject {
    * Returns the first traversal position at or after {@code position} that has a value, or -1 if
    * there is none. Positions start at 0, and cover the array part and then the hash part.
    */
-  public int advance(int position) {
+  public int nextPosition(int position) {
     int end = array.length + entries;
     int at = position;
     while (at < end && storedAt(at) == NIL) {
@@ -188,16 +190,16 @@ public final class LuaTable extends LuaObject {
   }
 
   public Object valueAt(int position) {
-    return loaded(storedAt(position));
+    return toLuaValue(storedAt(position));
   }
 
   /**
    * Converts a stored value to a Lua value. A {@link ByteString} becomes a new string each time it
    * is read.
    */
-  private Object loaded(Object stored) {
+  private Object toLuaValue(Object stored) {
     if (stored instanceof ByteString bytes) {
-      writable().allocateString(bytes.size());
+      requireWritable().allocateString(bytes.size());
       return bytes.toString(StandardCharsets.ISO_8859_1);
     }
     return stored;
@@ -219,7 +221,7 @@ public final class LuaTable extends LuaObject {
 
   private Object lookUp(Object key) {
     int entry = find(key);
-    return entry < 0 ? NIL : loaded(values[entry]);
+    return entry < 0 ? NIL : toLuaValue(values[entry]);
   }
 
   private int find(Object key) {
@@ -234,7 +236,7 @@ public final class LuaTable extends LuaObject {
       if (cost > 0 || ++probes > 4) {
         charge(cost + 1);
       }
-      if (LuaValues.same(key, keys[at - 1])) {
+      if (LuaValues.rawEquals(key, keys[at - 1])) {
         return at - 1;
       }
     }
@@ -252,7 +254,7 @@ public final class LuaTable extends LuaObject {
     return (int) (Integer.toUnsignedLong(hash * 0x9e3779b9) * keys.length >>> 32);
   }
 
-  private void place(Object key, Object value) {
+  private void insert(Object key, Object value) {
     int index = arrayIndex(key);
     if (index > 0 && index <= array.length) {
       array[index - 1] = value;
@@ -269,32 +271,32 @@ public final class LuaTable extends LuaObject {
    * Resizes the table to fit a new key. Unless dropping removed entries frees enough space, the
    * array part's size becomes the largest power of two at which it is more than half full.
    */
-  private void makeRoom(int newIndex) {
-    int others = 1;
+  private void rehash(int newIndex) {
+    int hashKeys = 1;
     for (int i = 0; i < entries; i++) {
-      others += values[i] == NIL ? 0 : 1;
+      hashKeys += values[i] == NIL ? 0 : 1;
     }
-    if (others <= entries) {
-      resize(array.length, others + others / 2);
+    if (hashKeys <= entries) {
+      resize(array.length, hashKeys + hashKeys / 2);
       return;
     }
-    int[] byMagnitude = new int[33];
-    int total = others;
-    byMagnitude[magnitude(newIndex)]++;
+    int[] countsByLog2 = new int[33];
+    int total = hashKeys;
+    countsByLog2[ceilLog2(newIndex)]++;
     for (int i = 0; i < entries; i++) {
-      byMagnitude[magnitude(arrayIndex(keys[i]))]++;
+      countsByLog2[ceilLog2(arrayIndex(keys[i]))]++;
     }
     charge(4 + array.length / 4);
     for (int i = 0; i < array.length; i++) {
       if (array[i] != NIL) {
-        byMagnitude[magnitude(i + 1)]++;
+        countsByLog2[ceilLog2(i + 1)]++;
         total++;
       }
     }
     int size = 0;
     int inArray = 0;
     for (int bits = 0, sum = 0; (1 << bits) / 2 < total; bits++) {
-      sum += byMagnitude[bits];
+      sum += countsByLog2[bits];
       if (sum > (1 << bits) / 2) {
         size = 1 << bits;
         inArray = sum;
@@ -303,9 +305,9 @@ public final class LuaTable extends LuaObject {
     resize(size, total - inArray);
   }
 
-  private void resize(int arraySize, int otherKeys) {
-    int capacity = otherKeys <= 1 ? otherKeys : Integer.highestOneBit(otherKeys - 1) * 2;
-    writable()
+  private void resize(int arraySize, int hashSize) {
+    int capacity = hashSize <= 1 ? hashSize : Integer.highestOneBit(hashSize - 1) * 2;
+    requireWritable()
         .allocate(
             (long) (arraySize - array.length) * SLOT_BYTES
                 + (long) (capacity - keys.length) * (2 * SLOT_BYTES + LINK_BYTES));
@@ -324,17 +326,17 @@ public final class LuaTable extends LuaObject {
     entries = 0;
     for (int i = arraySize; i < oldArray.length; i++) {
       if (oldArray[i] != NIL) {
-        place(i + 1.0, oldArray[i]);
+        insert(i + 1.0, oldArray[i]);
       }
     }
     for (int i = 0; i < oldEntries; i++) {
       if (oldValues[i] != NIL) {
-        place(oldKeys[i], oldValues[i]);
+        insert(oldKeys[i], oldValues[i]);
       }
     }
   }
 
-  private int firstGap() {
+  private int lengthByLinearScan() {
     int count = 0;
     while (get(count + 1) != NIL) {
       charge(1);
@@ -344,7 +346,7 @@ public final class LuaTable extends LuaObject {
   }
 
   /** Returns the base-2 logarithm of the index, rounded up, or 32 if the index is not positive. */
-  private static int magnitude(int index) {
+  private static int ceilLog2(int index) {
     return index > 0 ? 32 - Integer.numberOfLeadingZeros(index - 1) : 32;
   }
 
@@ -354,11 +356,11 @@ public final class LuaTable extends LuaObject {
 
   private void charge(int steps) {
     if (budget != null) {
-      budget.step(steps);
+      budget.chargeSteps(steps);
     }
   }
 
-  private LuaBudget writable() {
+  private LuaBudget requireWritable() {
     if (budget == null) {
       throw new LuaError("Attempt to modify a readonly table");
     }
@@ -372,10 +374,10 @@ public final class LuaTable extends LuaObject {
 
   @Override
   void measure(LiveMemory memory) {
-    memory.add(BYTES + (long) LINK_BYTES * keys.length);
-    memory.reach(metatable);
-    memory.reachAll(array);
-    memory.reachAll(keys);
-    memory.reachAll(values);
+    memory.add(BASE_BYTES + (long) LINK_BYTES * keys.length);
+    memory.mark(metatable);
+    memory.markAll(array);
+    memory.markAll(keys);
+    memory.markAll(values);
   }
 }

@@ -32,7 +32,7 @@ public final class LuaValues {
   }
 
   /** Returns whether two values are equal, ignoring metamethods. */
-  public static boolean same(Object a, Object b) {
+  public static boolean rawEquals(Object a, Object b) {
     return a instanceof Double x ? b instanceof Double y && (double) x == (double) y : a.equals(b);
   }
 
@@ -46,14 +46,14 @@ public final class LuaValues {
 
   /** Returns {@code value} followed by a function's results. */
   public static Object[] prepend(Object value, Object results) {
-    Object[] rest = all(results);
+    Object[] rest = toArray(results);
     Object[] joined = new Object[rest.length + 1];
     joined[0] = value;
     System.arraycopy(rest, 0, joined, 1, rest.length);
     return joined;
   }
 
-  static Object[] all(Object results) {
+  static Object[] toArray(Object results) {
     return results instanceof Object[] all ? all : new Object[] {results};
   }
 }

@@ -50,7 +50,7 @@ record LuaVariable(String kind, String name) {
 
   private static @Nullable LuaVariable inRegister(
       LuaCode code, int pc, int register, LuaBudget budget) {
-    budget.step((pc + code.locals().length) / 2);
+    budget.chargeSteps((pc + code.locals().length) / 2);
     int active = 0;
     for (LuaCode.Local local : code.locals()) {
       if (local.from() <= pc && pc < local.until() && active++ == register) {
@@ -66,9 +66,10 @@ record LuaVariable(String kind, String name) {
     return switch (LuaCode.opcode(write)) {
       case Lua.OP_MOVE -> b < LuaCode.a(write) ? inRegister(code, pc, b, budget) : null;
       case Lua.OP_GETUPVAL -> upvalue(code, b);
-      case Lua.OP_GETTABUP -> keyed(code.captures()[b].isGlobals() ? "global" : "field", code, at);
-      case Lua.OP_GETTABLE -> keyed("field", code, at);
-      case Lua.OP_SELF -> keyed("method", code, at);
+      case Lua.OP_GETTABUP ->
+          fromTableAccess(code.captures()[b].isGlobals() ? "global" : "field", code, at);
+      case Lua.OP_GETTABLE -> fromTableAccess("field", code, at);
+      case Lua.OP_SELF -> fromTableAccess("method", code, at);
       default -> null;
     };
   }
@@ -77,7 +78,7 @@ record LuaVariable(String kind, String name) {
     return new LuaVariable("upvalue", code.captures()[index].name());
   }
 
-  private static LuaVariable keyed(String kind, LuaCode code, int pc) {
+  private static LuaVariable fromTableAccess(String kind, LuaCode code, int pc) {
     int key = LuaCode.c(code.instructions()[pc]) - Lua.BITRK;
     return new LuaVariable(
         kind, key >= 0 && code.constants()[key] instanceof String name ? name : "?");
@@ -95,7 +96,7 @@ record LuaVariable(String kind, String name) {
       boolean writes =
           switch (LuaCode.opcode(instruction)) {
             case Lua.OP_JMP -> {
-              int jump = LuaCode.jump(instruction);
+              int jump = LuaCode.jumpOffset(instruction);
               pc += jump > 0 && pc + jump < end ? jump : 0;
               yield false;
             }

@@ -44,7 +44,7 @@ final class Format1Log {
       long index,
       long term,
       int kind,
-      long stampMillis,
+      long timestampMillis,
       @Nullable DiskFile file,
       long position,
       int length) {
@@ -56,7 +56,7 @@ final class Format1Log {
       }
       ByteBuffer payload = ByteBuffer.allocate(length);
       file.read(position, payload);
-      EntryKind known =
+      EntryKind entryKind =
           switch (kind) {
             case 1 -> EntryKind.COMMAND;
             case 2 -> EntryKind.NOOP;
@@ -64,7 +64,11 @@ final class Format1Log {
             default -> throw new IOException("entry " + index + " has the unknown kind " + kind);
           };
       return new Entry(
-          index, term, known, stampMillis, Format1Payloads.convert(known, payload.array()));
+          index,
+          term,
+          entryKind,
+          timestampMillis,
+          Format1Payloads.convert(entryKind, payload.array()));
     }
   }
 
@@ -88,7 +92,7 @@ final class Format1Log {
     }
 
     /** Returns whether the base or an entry has the given index and term. */
-    boolean holds(long index, long term) {
+    boolean contains(long index, long term) {
       return (index == base.index() && term == base.term())
           || entries.stream().anyMatch(entry -> entry.index() == index && entry.term() == term);
     }
@@ -127,12 +131,12 @@ final class Format1Log {
    * @param position the file offset of the first record
    */
   void add(ByteBuffer records, DiskFile file, long position) throws IOException {
-    int at = 0;
-    while (at < records.limit()) {
-      int length = records.getInt(at + 4);
-      ByteBuffer record = records.slice(at, HEADER_BYTES + length).order(records.order());
-      apply(record.position(HEADER_BYTES), file, position + at + HEADER_BYTES);
-      at += HEADER_BYTES + length;
+    int offset = 0;
+    while (offset < records.limit()) {
+      int length = records.getInt(offset + 4);
+      ByteBuffer record = records.slice(offset, HEADER_BYTES + length).order(records.order());
+      apply(record.position(HEADER_BYTES), file, position + offset + HEADER_BYTES);
+      offset += HEADER_BYTES + length;
     }
   }
 
@@ -154,15 +158,15 @@ final class Format1Log {
                       payloadPosition,
                       record.remaining()));
       case HARD_STATE -> group(id).hardState = new HardState(term, Math.toIntExact(index));
-      case CREATE -> groups.put(id, new Group(base(record)));
-      case COMPACT -> group(id).compactTo(base(record));
+      case CREATE -> groups.put(id, new Group(readBase(record)));
+      case COMPACT -> group(id).compactTo(readBase(record));
       case RESET -> {
         group(id).entries.clear();
-        group(id).base = base(record);
+        group(id).base = readBase(record);
       }
       case REMOVE -> groups.remove(id);
       case CHECKPOINT -> checkpoints++;
-      case CHECKPOINT_GROUP -> checkpoint(id, record);
+      case CHECKPOINT_GROUP -> applyCheckpoint(id, record);
       default -> throw new IOException("the log holds a record of the type " + record.get(8));
     }
   }
@@ -171,11 +175,11 @@ final class Format1Log {
    * Applies a group's checkpoint record. The WAL's first checkpoint initializes the group, and each
    * later one must agree with the records replayed before it.
    */
-  private void checkpoint(int id, ByteBuffer record) throws IOException {
+  private void applyCheckpoint(int id, ByteBuffer record) throws IOException {
     long lastIndex = record.getLong();
     HardState hardState = new HardState(record.getLong(), record.getInt());
     if (checkpoints == 1) {
-      Group group = new Group(base(record));
+      Group group = new Group(readBase(record));
       group.hardState = hardState;
       while (group.lastIndex() < lastIndex) {
         group.append(new StoredEntry(group.lastIndex() + 1, 0, 0, 0, null, 0, 0));
@@ -186,7 +190,7 @@ final class Format1Log {
     }
   }
 
-  private static SnapshotMeta base(ByteBuffer record) {
+  private static SnapshotMeta readBase(ByteBuffer record) {
     Membership membership = Format1Payloads.membershipOfBase(record);
     return new SnapshotMeta(record.getLong(24), record.getLong(16), membership);
   }

@@ -89,7 +89,7 @@ public final class Format1Migration {
       try {
         stage(identity.get().identity());
       } catch (IOException | RuntimeException e) {
-        throw failed(e);
+        throw migrationFailure(e);
       }
       identity.get().raise(Levels.V0_2, Levels.V0_2);
     }
@@ -124,7 +124,7 @@ public final class Format1Migration {
           copyLog(group.getKey(), group.getValue(), wal);
         }
         for (ClusterConfig.Group group : config.groups(GroupKind.MVCC)) {
-          found(group, wal, owner);
+          bootstrapGroup(group, wal, owner);
         }
         wal.sync();
         wal.seal();
@@ -133,29 +133,29 @@ public final class Format1Migration {
   }
 
   private void copyState(String name, Optional<Format1Log.Group> log) throws IOException {
-    String folder = GROUPS + "/" + name;
-    if (disk.exists(folder + "/STATE-DAMAGED")) {
-      throw new IOException("the state in " + folder + " is marked as damaged");
+    String directory = GROUPS + "/" + name;
+    if (disk.exists(directory + "/STATE-DAMAGED")) {
+      throw new IOException("the state in " + directory + " is marked as damaged");
     }
-    try (KvEngine old = engines.apply(folder + "/state")) {
+    try (KvEngine old = engines.apply(directory + "/state")) {
       if (log.isPresent() && log.get().base.index() > Format1State.appliedIndex(old)) {
-        snapshotFor(log.get(), folder + "/snapshots").ifPresent(old::install);
+        snapshotFor(log.get(), directory + "/snapshots").ifPresent(old::install);
       }
       // Restart the copy if the source has changed, as it does if the old release ran again after
       // the last attempt.
       String source = staged(name + ".source");
       ByteBuffer header = ByteBuffer.wrap(Format1State.header(old));
       if (!disk.exists(source) || !DiskFiles.read(disk, source, 256).equals(header)) {
-        disk.deleteRecursively(staged(folder));
+        disk.deleteRecursively(staged(directory));
         disk.syncDirectory(staged(GROUPS));
         DiskFiles.writeAtomically(disk, source, header);
         disk.syncDirectory(STAGING);
       }
-      try (KvEngine copy = engines.apply(staged(folder + "/state"))) {
+      try (KvEngine copy = engines.apply(staged(directory + "/state"))) {
         new Format1State(old, copy).copy();
       }
     }
-    LOG.info("event=state-migrated node={} folder={}", self.name(), folder);
+    LOG.info("event=state-migrated node={} folder={}", self.name(), directory);
   }
 
   /**
@@ -164,8 +164,9 @@ public final class Format1Migration {
    */
   private Optional<String> snapshotFor(Format1Log.Group log, String snapshots) throws IOException {
     for (String name : disk.list(snapshots)) {
-      Matcher at = SNAPSHOT.matcher(name);
-      if (at.matches() && log.holds(Long.parseLong(at.group(1)), Long.parseLong(at.group(2)))) {
+      Matcher matcher = SNAPSHOT.matcher(name);
+      if (matcher.matches()
+          && log.contains(Long.parseLong(matcher.group(1)), Long.parseLong(matcher.group(2)))) {
         return Optional.of(snapshots + "/" + name);
       }
     }
@@ -191,17 +192,17 @@ public final class Format1Migration {
    * Creates this node's replica of a group that format 1 did not have, if the node is one of the
    * group's initial voters.
    */
-  private void found(ClusterConfig.Group group, WriteAheadLog wal, LogIdentity owner)
+  private void bootstrapGroup(ClusterConfig.Group group, WriteAheadLog wal, LogIdentity owner)
       throws IOException {
-    String folder = GROUPS + "/g" + group.id();
-    if (disk.exists(folder)) {
+    String directory = GROUPS + "/g" + group.id();
+    if (disk.exists(directory)) {
       throw new IOException(group.name() + " has the id of a group that holds sharded keys");
     }
-    Set<Integer> founders = founders(group, wal);
-    if (founders.contains(self.id())) {
+    Set<Integer> initialVoters = initialVoters(group, wal);
+    if (initialVoters.contains(self.id())) {
       ReplicaRecord record = new ReplicaRecord(random.nextLong() | 1, false, HardState.INITIAL);
-      ReplicaFile.create(disk, staged(folder), owner, group.id(), record).close();
-      wal.create(group.id(), new SnapshotMeta(0, 0, Membership.ofVoters(founders)));
+      ReplicaFile.create(disk, staged(directory), owner, group.id(), record).close();
+      wal.create(group.id(), new SnapshotMeta(0, 0, Membership.ofVoters(initialVoters)));
     }
   }
 
@@ -210,27 +211,27 @@ public final class Format1Migration {
    * first group's original nodes. Those nodes may have been replaced long ago, and the first
    * election needs every voter, so the first group's current voters are used in that case.
    */
-  private Set<Integer> founders(ClusterConfig.Group group, WriteAheadLog wal) {
-    Set<Integer> named = new TreeSet<>(group.nodes());
+  private Set<Integer> initialVoters(ClusterConfig.Group group, WriteAheadLog wal) {
+    Set<Integer> configured = new TreeSet<>(group.nodes());
     ClusterConfig.Group first = config.groups(GroupKind.KV).getFirst();
     return wal.group(first.id())
-        .filter(_ -> named.equals(Set.copyOf(first.nodes())))
+        .filter(_ -> configured.equals(Set.copyOf(first.nodes())))
         .map(log -> log.membershipAt(log.lastIndex()).voters())
         .filter(voters -> !voters.isEmpty())
-        .orElse(named);
+        .orElse(configured);
   }
 
   private void replaceOldFiles() throws IOException {
     replace(WAL);
     disk.delete(WAL + ".ballast");
     for (String name : disk.list(staged(GROUPS))) {
-      String folder = GROUPS + "/" + name;
-      disk.createDirectories(folder);
-      disk.deleteRecursively(folder + "/snapshots");
-      for (String part : disk.list(staged(folder))) {
-        replace(folder + "/" + part);
+      String directory = GROUPS + "/" + name;
+      disk.createDirectories(directory);
+      disk.deleteRecursively(directory + "/snapshots");
+      for (String child : disk.list(staged(directory))) {
+        replace(directory + "/" + child);
       }
-      disk.syncDirectory(folder);
+      disk.syncDirectory(directory);
     }
     disk.deleteRecursively(STAGING);
     disk.syncDirectory("");
@@ -251,7 +252,7 @@ public final class Format1Migration {
     return STAGING + "/" + path;
   }
 
-  private ServerException failed(Exception cause) {
+  private ServerException migrationFailure(Exception cause) {
     LOG.error("event=migration-failed node={}", self.name(), cause);
     String advice =
         cause instanceof NoSpaceException || DiskFullException.isCauseOf(cause)

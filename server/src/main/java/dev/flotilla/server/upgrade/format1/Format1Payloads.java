@@ -36,29 +36,29 @@ final class Format1Payloads {
    * The current encoding's version byte. The layout is the same as format 1's {@link
    * #WITH_MEMBERS}.
    */
-  private static final byte TODAY = 1;
+  private static final byte CURRENT_VERSION = 1;
 
   private Format1Payloads() {}
 
   static byte[] convert(EntryKind kind, byte[] payload) {
     return switch (kind) {
       case NOOP -> payload;
-      case MEMBERSHIP -> MembershipCodec.encode(membership(payload));
-      case COMMAND -> commands(payload);
+      case MEMBERSHIP -> MembershipCodec.encode(decodeMembership(payload));
+      case COMMAND -> convertCommands(payload);
     };
   }
 
-  private static byte[] commands(byte[] frame) {
+  private static byte[] convertCommands(byte[] frame) {
     Format1Commands.Builder commands = Format1Commands.newBuilder();
-    CommandFrame.decode(frame).forEach(command -> commands.addCommands(command(command)));
-    return CommandFrame.encodeOwn(commands.build().toByteArray());
+    CommandFrame.decode(frame).forEach(command -> commands.addCommands(parseCommand(command)));
+    return CommandFrame.encodeInternal(commands.build().toByteArray());
   }
 
   /**
    * Parses a command. A command that format 1 did not recognize only advanced the state machine's
    * clock to the entry's timestamp, so it becomes a tick, which does the same.
    */
-  private static Command command(byte[] bytes) {
+  private static Command parseCommand(byte[] bytes) {
     try {
       Command command = COMMANDS.parseFrom(bytes);
       return command.hasPut() || command.hasDelete() || command.hasAssignSlots() ? command : TICK;
@@ -74,14 +74,15 @@ final class Format1Payloads {
    */
   static Membership membershipOfBase(ByteBuffer payload) {
     if (payload.remaining() > 1 && payload.get(payload.position() + 1) == 0) {
-      return new Membership(nodes(payload), nodes(payload), nodes(payload), nodes(payload));
+      return new Membership(
+          readNodeIds(payload), readNodeIds(payload), readNodeIds(payload), readNodeIds(payload));
     }
     byte[] bytes = new byte[payload.remaining()];
     payload.get(bytes);
-    return membership(bytes);
+    return decodeMembership(bytes);
   }
 
-  private static Set<Integer> nodes(ByteBuffer payload) {
+  private static Set<Integer> readNodeIds(ByteBuffer payload) {
     Set<Integer> nodes = new TreeSet<>();
     for (int count = payload.getInt(); count > 0; count--) {
       nodes.add(payload.getInt());
@@ -89,15 +90,15 @@ final class Format1Payloads {
     return nodes;
   }
 
-  private static Membership membership(byte[] payload) {
-    byte[] today =
+  private static Membership decodeMembership(byte[] payload) {
+    byte[] converted =
         switch (payload[0]) {
           // Append a member count of 0.
           case WITHOUT_MEMBERS -> Arrays.copyOf(payload, payload.length + 1);
           case WITH_MEMBERS -> payload.clone();
           default -> throw new IllegalArgumentException("membership of an unknown version");
         };
-    today[0] = TODAY;
-    return MembershipCodec.decode(today);
+    converted[0] = CURRENT_VERSION;
+    return MembershipCodec.decode(converted);
   }
 }

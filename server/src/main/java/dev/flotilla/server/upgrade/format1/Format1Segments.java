@@ -64,7 +64,7 @@ final class Format1Segments implements AutoCloseable {
   }
 
   private static void checkHeader(Segment segment, NodeIdentity owner) throws IOException {
-    ByteBuffer header = bytes(segment, 0, SECTOR_BYTES);
+    ByteBuffer header = readBytes(segment, 0, SECTOR_BYTES);
     if (header.limit() < SECTOR_BYTES
         || header.getInt(0) != SEGMENT_MAGIC
         || header.getInt(4) != DiskFiles.crc32c(header.slice(8, 56))
@@ -83,15 +83,15 @@ final class Format1Segments implements AutoCloseable {
         throw new IOException(segments.getFirst().path() + " does not begin with a batch");
       }
       nextBatch = 1;
-      refuseIfSynced(0, SECTOR_BYTES);
+      checkTornTail(0, SECTOR_BYTES);
       return;
     }
-    for (int at = 0; at < segments.size(); at++) {
-      Segment segment = segments.get(at);
+    for (int segmentIndex = 0; segmentIndex < segments.size(); segmentIndex++) {
+      Segment segment = segments.get(segmentIndex);
       Batch first = batchAt(segment, SECTOR_BYTES);
       // At startup a node rewrites the last batches to a new segment, and those copies supersede
       // the originals.
-      long limit = firstBatchAfter(at);
+      long limit = firstBatchAfter(segmentIndex);
       if (first == null || first.number() >= limit) {
         continue;
       }
@@ -101,7 +101,7 @@ final class Format1Segments implements AutoCloseable {
       }
       long end = replay(log, segment, limit);
       if (nextBatch != limit) {
-        refuseIfSynced(at, end);
+        checkTornTail(segmentIndex, end);
         return;
       }
     }
@@ -130,8 +130,8 @@ final class Format1Segments implements AutoCloseable {
     return position;
   }
 
-  private long firstBatchAfter(int at) throws IOException {
-    for (Segment later : segments.subList(at + 1, segments.size())) {
+  private long firstBatchAfter(int segmentIndex) throws IOException {
+    for (Segment later : segments.subList(segmentIndex + 1, segments.size())) {
       Batch first = batchAt(later, SECTOR_BYTES);
       if (first != null) {
         return first.number();
@@ -144,13 +144,14 @@ final class Format1Segments implements AutoCloseable {
    * Throws if a later batch proves that the missing batch had been synced, which indicates
    * corruption rather than a torn tail.
    */
-  private void refuseIfSynced(int at, long position) throws IOException {
+  private void checkTornTail(int segmentIndex, long position) throws IOException {
     long from = position;
-    for (Segment segment : segments.subList(at, segments.size())) {
+    for (Segment segment : segments.subList(segmentIndex, segments.size())) {
       for (long sector = from; sector < segment.size(); sector += SECTOR_BYTES) {
         Batch batch = batchAt(segment, sector);
         if (batch != null && batch.syncedBelow() > nextBatch) {
-          throw new IOException(segments.get(at).path() + " is damaged at byte " + position);
+          throw new IOException(
+              segments.get(segmentIndex).path() + " is damaged at byte " + position);
         }
       }
       from = SECTOR_BYTES;
@@ -158,7 +159,7 @@ final class Format1Segments implements AutoCloseable {
   }
 
   private static @Nullable Batch batchAt(Segment segment, long position) throws IOException {
-    ByteBuffer header = bytes(segment, position, BATCH_HEADER_BYTES);
+    ByteBuffer header = readBytes(segment, position, BATCH_HEADER_BYTES);
     if (header.limit() < BATCH_HEADER_BYTES
         || header.getInt(0) != BATCH_MAGIC
         || header.getLong(8) != segment.sequence()) {
@@ -168,7 +169,7 @@ final class Format1Segments implements AutoCloseable {
     if (length < 0 || length > segment.size() - position - BATCH_HEADER_BYTES) {
       return null;
     }
-    ByteBuffer all = bytes(segment, position, BATCH_HEADER_BYTES + length);
+    ByteBuffer all = readBytes(segment, position, BATCH_HEADER_BYTES + length);
     if (all.getInt(4) != DiskFiles.crc32c(all.slice(8, all.limit() - 8))) {
       return null;
     }
@@ -176,7 +177,8 @@ final class Format1Segments implements AutoCloseable {
     return new Batch(all.getLong(16), all.getLong(24), all.getInt(4), all.getInt(36), records);
   }
 
-  private static ByteBuffer bytes(Segment segment, long position, int length) throws IOException {
+  private static ByteBuffer readBytes(Segment segment, long position, int length)
+      throws IOException {
     ByteBuffer bytes = ByteBuffer.allocate(length).order(ByteOrder.LITTLE_ENDIAN);
     segment.file().read(position, bytes);
     return bytes.flip();

@@ -29,15 +29,15 @@ import java.util.function.BiConsumer;
  * written together with a progress marker, so that the copy can resume after a crash.
  */
 final class Format1State {
-  private static final int STEP_BYTES = 4 << 20;
+  private static final int BATCH_BYTES = 4 << 20;
 
-  private static final int OLD = 1;
-  private static final int NEW = 2;
+  private static final int OLD_VERSION = 1;
+  private static final int NEW_VERSION = 2;
 
   private static final int TYPE_SESSION = 0x10;
   private static final int TYPE_DATA = 0x20;
-  private static final int KEY_HEAD_BYTES = 3;
-  private static final int ORDER = 0xFFFD;
+  private static final int KEY_PREFIX_BYTES = 3;
+  private static final int ORDERED_INDEX_PREFIX = 0xFFFD;
 
   private static final byte[] EMPTY = new byte[0];
   private static final byte[] HEADER = RecordKeys.group(0x00);
@@ -50,22 +50,22 @@ final class Format1State {
 
   private final KvEngine from;
   private final KvEngine to;
-  private final int stepBytes;
+  private final int batchBytes;
 
   private final List<Map.Entry<byte[], byte[]>> writes = new ArrayList<>();
-  private long writtenBytes;
+  private long pendingBytes;
   private long oldDigest;
   private long newDigest;
-  private byte[] next = EMPTY;
+  private byte[] nextKey = EMPTY;
 
   Format1State(KvEngine from, KvEngine to) {
-    this(from, to, STEP_BYTES);
+    this(from, to, BATCH_BYTES);
   }
 
-  Format1State(KvEngine from, KvEngine to, int stepBytes) {
+  Format1State(KvEngine from, KvEngine to, int batchBytes) {
     this.from = from;
     this.to = to;
-    this.stepBytes = stepBytes;
+    this.batchBytes = batchBytes;
   }
 
   /**
@@ -79,7 +79,7 @@ final class Format1State {
 
   static long appliedIndex(KvEngine old) {
     byte[] header = header(old);
-    return header.length == 0 ? 0 : new RecordReader(header, OLD).readNumber();
+    return header.length == 0 ? 0 : new RecordReader(header, OLD_VERSION).readNumber();
   }
 
   /**
@@ -97,15 +97,15 @@ final class Format1State {
       RecordReader reader = new RecordReader(progress);
       oldDigest = reader.readFixedLong();
       newDigest = reader.readFixedLong();
-      next = reader.readRest();
+      nextKey = reader.readRest();
     }
-    while (readStep()) {
+    while (readBatch()) {
       put(
           PROGRESS,
           new RecordWriter(64)
               .writeFixedLong(oldDigest)
               .writeFixedLong(newDigest)
-              .writeBytes(next)
+              .writeBytes(nextKey)
               .toArray());
       write();
     }
@@ -116,26 +116,26 @@ final class Format1State {
   }
 
   /** Reads and converts the next batch, and returns whether more records may follow. */
-  private boolean readStep() {
+  private boolean readBatch() {
     from.scan(
-        next,
+        nextKey,
         (key, value) -> {
           convert(key, value);
-          next = Arrays.copyOf(key, key.length + 1);
-          return writtenBytes < stepBytes;
+          nextKey = Arrays.copyOf(key, key.length + 1);
+          return pendingBytes < batchBytes;
         });
-    return writtenBytes >= stepBytes;
+    return pendingBytes >= batchBytes;
   }
 
   private void convert(byte[] key, byte[] value) {
-    int area = RecordKeys.area(key);
-    if (area == RecordKeys.EXPIRY) {
+    int keyPrefix = RecordKeys.area(key);
+    if (keyPrefix == RecordKeys.EXPIRY) {
       put(key, value);
-    } else if (area != RecordKeys.GROUP) {
+    } else if (keyPrefix != RecordKeys.GROUP) {
       byte[] record =
           switch (key[2]) {
-            case TYPE_DATA -> data(key, new RecordReader(value, OLD));
-            case TYPE_SESSION -> session(new RecordReader(value, OLD));
+            case TYPE_DATA -> convertData(key, new RecordReader(value, OLD_VERSION));
+            case TYPE_SESSION -> convertSession(new RecordReader(value, OLD_VERSION));
             default -> withNewVersion(value);
           };
       oldDigest += StateDigest.change(key, null, value);
@@ -147,17 +147,17 @@ final class Format1State {
   }
 
   private static byte[] withNewVersion(byte[] value) {
-    byte[] rest = new RecordReader(value, OLD).readRest();
-    return new RecordWriter(value.length).writeByte(NEW).writeBytes(rest).toArray();
+    byte[] rest = new RecordReader(value, OLD_VERSION).readRest();
+    return new RecordWriter(value.length).writeByte(NEW_VERSION).writeBytes(rest).toArray();
   }
 
-  private byte[] data(byte[] key, RecordReader old) {
-    int userKeyBytes = key.length - KEY_HEAD_BYTES;
-    byte[] ordered = RecordKeys.allocate(ORDER, userKeyBytes);
-    System.arraycopy(key, KEY_HEAD_BYTES, ordered, ordered.length - userKeyBytes, userKeyBytes);
+  private byte[] convertData(byte[] key, RecordReader old) {
+    int userKeyBytes = key.length - KEY_PREFIX_BYTES;
+    byte[] ordered = RecordKeys.allocate(ORDERED_INDEX_PREFIX, userKeyBytes);
+    System.arraycopy(key, KEY_PREFIX_BYTES, ordered, ordered.length - userKeyBytes, userKeyBytes);
     put(ordered, EMPTY);
     return new RecordWriter(64)
-        .writeByte(NEW)
+        .writeByte(NEW_VERSION)
         .writeNumber(old.readNumber())
         .writeNumber(old.readNumber())
         .writeNumber(0)
@@ -165,10 +165,10 @@ final class Format1State {
         .toArray();
   }
 
-  private static byte[] session(RecordReader old) {
+  private static byte[] convertSession(RecordReader old) {
     RecordWriter session =
         new RecordWriter(64)
-            .writeByte(NEW)
+            .writeByte(NEW_VERSION)
             .writeNumber(old.readNumber())
             .writeNumber(old.readNumber())
             .writeNumber(old.readNumber());
@@ -176,19 +176,19 @@ final class Format1State {
     session.writeNumber(count);
     for (int i = 0; i < count; i++) {
       session.writeNumber(old.readNumber());
-      byte[] answer =
+      byte[] result =
           new RecordWriter(12).writeByte(old.readByte()).writeNumber(old.readNumber()).toArray();
-      byte[] stored = new ExecutedCommand(ExecutedCommand.NO_FINGERPRINT, answer).encode();
+      byte[] stored = new ExecutedCommand(ExecutedCommand.NO_FINGERPRINT, result).encode();
       session.writeNumber(stored.length).writeBytes(stored);
     }
     return session.toArray();
   }
 
   private byte[] newHeader(byte[] header) throws IOException {
-    RecordReader old = new RecordReader(header, OLD);
+    RecordReader old = new RecordReader(header, OLD_VERSION);
     RecordWriter converted =
         new RecordWriter(header.length)
-            .writeByte(OLD)
+            .writeByte(OLD_VERSION)
             .writeNumber(old.readNumber())
             .writeNumber(old.readNumber())
             .writeNumber(old.readNumber());
@@ -200,7 +200,7 @@ final class Format1State {
 
   private void put(byte[] key, byte[] value) {
     writes.add(Map.entry(key, value));
-    writtenBytes += key.length + value.length;
+    pendingBytes += key.length + value.length;
   }
 
   private void write() {
@@ -217,6 +217,6 @@ final class Format1State {
           }
         });
     writes.clear();
-    writtenBytes = 0;
+    pendingBytes = 0;
   }
 }

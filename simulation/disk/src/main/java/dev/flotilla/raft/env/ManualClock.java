@@ -23,20 +23,20 @@ public final class ManualClock implements Clock {
     return Math.floorDiv(wallNanos.get(), NANOS_PER_MILLI);
   }
 
-  public void advanceNanos(long by) {
-    if (by < 0) {
-      throw new IllegalArgumentException("time does not go back by " + by);
+  public void advanceNanos(long delta) {
+    if (delta < 0) {
+      throw new IllegalArgumentException("time does not go back by " + delta);
     }
-    nanos.addAndGet(by);
-    wallNanos.addAndGet(by);
+    nanos.addAndGet(delta);
+    wallNanos.addAndGet(delta);
   }
 
-  public void advanceMillis(long by) {
-    advanceNanos(by * NANOS_PER_MILLI);
+  public void advanceMillis(long delta) {
+    advanceNanos(delta * NANOS_PER_MILLI);
   }
 
   /** Sets the wall clock forwards or backwards, without changing the monotonic clock. */
-  public void jumpWallTo(long millis) {
+  public void setWallMillis(long millis) {
     wallNanos.set(millis * NANOS_PER_MILLI);
   }
 }

@@ -52,7 +52,7 @@ public final class SimulatedDisk implements Disk {
      * page cache, so they notice a fault only after an eviction ({@link #dropCaches}) or a crash.
      */
     default SimulatedWriteBack writeBack(String path, long position) {
-      return SimulatedWriteBack.LANDS;
+      return SimulatedWriteBack.PERSISTED;
     }
 
     /** Returns what a failed sync does with the sector at the given position. */
@@ -61,13 +61,13 @@ public final class SimulatedDisk implements Disk {
     }
   }
 
-  private SimulatedFolder root = new SimulatedFolder();
+  private SimulatedDirectory root = new SimulatedDirectory();
   private Faults faults = Faults.NONE;
   private long quotaBytes = Long.MAX_VALUE;
   private long usedBytes;
   private long totalBytes;
   private boolean tearWholeSectors;
-  private long generation;
+  private long crashCount;
 
   /** Replaces the fault injection hook. {@link Faults#NONE} disables fault injection. */
   public synchronized void setFaults(Faults faults) {
@@ -102,7 +102,7 @@ public final class SimulatedDisk implements Disk {
 
   /** Simulates a process crash. All writes stay visible, whether or not they are durable. */
   public synchronized void kill() {
-    generation++;
+    crashCount++;
   }
 
   /**
@@ -110,28 +110,28 @@ public final class SimulatedDisk implements Disk {
    * bytes, zeros or garbage. Each unsynced directory change randomly survives or is lost.
    */
   public synchronized void crash(RandomGenerator random) {
-    generation++;
+    crashCount++;
     root.crash(random, tearWholeSectors);
-    linkAll();
+    recomputeUsedBytes();
   }
 
   /** Simulates a power loss in which all unsynced changes are lost. */
   public synchronized void crashLosingAllUnsynced() {
-    generation++;
+    crashCount++;
     root.dropUnsynced();
-    linkAll();
+    recomputeUsedBytes();
   }
 
   /** Returns a copy of the disk that contains only the durable state. */
   public synchronized SimulatedDisk durableImage() {
     SimulatedDisk image = new SimulatedDisk();
     image.root = root.copyDurable();
-    image.linkAll();
+    image.recomputeUsedBytes();
     return image;
   }
 
   /** Recomputes the used space after a power loss, from the files that have a directory entry. */
-  private void linkAll() {
+  private void recomputeUsedBytes() {
     usedBytes = 0;
     root.forEachFile(
         "",
@@ -183,7 +183,7 @@ public final class SimulatedDisk implements Disk {
     boolean create = mode == OpenMode.CREATE_NEW;
     faults.before(create ? Operation.CREATE : Operation.OPEN, path);
     if (create) {
-      SimulatedFolder parent = parent(path);
+      SimulatedDirectory parent = parent(path);
       if (parent.get(name(path)).isPresent()) {
         throw new IOException(path + " exists already");
       }
@@ -201,23 +201,23 @@ public final class SimulatedDisk implements Disk {
   public synchronized List<String> list(String directory) throws IOException {
     faults.before(Operation.LIST, directory);
     Optional<SimulatedNode> node = find(directory);
-    return node.isEmpty() ? List.of() : folder(directory).names();
+    return node.isEmpty() ? List.of() : directoryAt(directory).names();
   }
 
   @Override
   public synchronized void createDirectories(String directory) throws IOException {
-    SimulatedFolder at = root;
-    for (String name : names(directory)) {
-      Optional<SimulatedNode> next = at.get(name);
+    SimulatedDirectory current = root;
+    for (String name : splitPath(directory)) {
+      Optional<SimulatedNode> next = current.get(name);
       if (next.isEmpty()) {
         faults.before(Operation.CREATE_DIRECTORY, directory);
-        at.set(name, new SimulatedFolder());
-        at.sync();
+        current.set(name, new SimulatedDirectory());
+        current.sync();
       }
-      if (!(at.get(name).orElseThrow() instanceof SimulatedFolder folder)) {
+      if (!(current.get(name).orElseThrow() instanceof SimulatedDirectory dir)) {
         throw new IOException(name + " in " + directory + " is a file, not a folder");
       }
-      at = folder;
+      current = dir;
     }
   }
 
@@ -227,11 +227,11 @@ public final class SimulatedDisk implements Disk {
     SimulatedNode node = find(from).orElseThrow(() -> new FileNotFoundException(from));
     Optional<SimulatedNode> replaced = find(to);
     if (replaced.isPresent()
-        && (node instanceof SimulatedFolder || replaced.get() instanceof SimulatedFolder)) {
+        && (node instanceof SimulatedDirectory || replaced.get() instanceof SimulatedDirectory)) {
       throw new IOException(to + " exists already");
     }
-    SimulatedFolder source = parent(from);
-    SimulatedFolder target = parent(to);
+    SimulatedDirectory source = parent(from);
+    SimulatedDirectory target = parent(to);
     replaced.ifPresent(this::unlink);
     if (source == target) {
       source.rename(name(from), name(to), node);
@@ -248,7 +248,7 @@ public final class SimulatedDisk implements Disk {
     if (node.isEmpty()) {
       return;
     }
-    if (node.get() instanceof SimulatedFolder folder && !folder.isEmpty()) {
+    if (node.get() instanceof SimulatedDirectory dir && !dir.isEmpty()) {
       throw new IOException(path + " is not empty");
     }
     unlink(node.get());
@@ -264,13 +264,13 @@ public final class SimulatedDisk implements Disk {
 
   @Override
   public synchronized void deleteRecursively(String directory) throws IOException {
-    checkNames(directory);
+    requireNotRoot(directory);
     Optional<SimulatedNode> node = find(directory);
     if (node.isEmpty()) {
       return;
     }
-    if (node.get() instanceof SimulatedFolder folder) {
-      for (String name : folder.names()) {
+    if (node.get() instanceof SimulatedDirectory dir) {
+      for (String name : dir.names()) {
         deleteRecursively(directory + "/" + name);
       }
     }
@@ -280,7 +280,7 @@ public final class SimulatedDisk implements Disk {
   @Override
   public synchronized void syncDirectory(String directory) throws IOException {
     faults.before(Operation.SYNC_DIRECTORY, directory);
-    folder(directory).sync();
+    directoryAt(directory).sync();
   }
 
   @Override
@@ -288,29 +288,29 @@ public final class SimulatedDisk implements Disk {
     return Math.max(0, quotaBytes - usedBytes);
   }
 
-  private void landStray(SimulatedWriteBack.Misdirected where, byte[] bytes) {
-    if (find(where.path()).orElse(null) instanceof SimulatedInode hit) {
-      hit.landStray(where.position(), bytes);
+  private void applyMisdirectedWrite(SimulatedWriteBack.Misdirected destination, byte[] bytes) {
+    if (find(destination.path()).orElse(null) instanceof SimulatedInode victim) {
+      victim.applyMisdirectedWrite(destination.position(), bytes);
     }
   }
 
   private Optional<SimulatedNode> find(String path) {
-    SimulatedNode at = root;
-    for (String name : names(path)) {
+    SimulatedNode current = root;
+    for (String name : splitPath(path)) {
       Optional<SimulatedNode> next =
-          at instanceof SimulatedFolder folder ? folder.get(name) : Optional.empty();
+          current instanceof SimulatedDirectory dir ? dir.get(name) : Optional.empty();
       if (next.isEmpty()) {
         return next;
       }
-      at = next.get();
+      current = next.get();
     }
-    return Optional.of(at);
+    return Optional.of(current);
   }
 
-  private SimulatedFolder folder(String path) throws IOException {
+  private SimulatedDirectory directoryAt(String path) throws IOException {
     if (find(path).orElseThrow(() -> new FileNotFoundException(path))
-        instanceof SimulatedFolder folder) {
-      return folder;
+        instanceof SimulatedDirectory dir) {
+      return dir;
     }
     throw new IOException(path + " is not a folder");
   }
@@ -323,23 +323,23 @@ public final class SimulatedDisk implements Disk {
     throw new IOException(path + " is a folder");
   }
 
-  private SimulatedFolder parent(String path) throws IOException {
-    checkNames(path);
+  private SimulatedDirectory parent(String path) throws IOException {
+    requireNotRoot(path);
     int slash = path.lastIndexOf('/');
-    return folder(slash < 0 ? "" : path.substring(0, slash));
+    return directoryAt(slash < 0 ? "" : path.substring(0, slash));
   }
 
   private static String name(String path) {
     return path.substring(path.lastIndexOf('/') + 1);
   }
 
-  private static void checkNames(String path) {
-    if (names(path).isEmpty()) {
+  private static void requireNotRoot(String path) {
+    if (splitPath(path).isEmpty()) {
       throw new IllegalArgumentException("the disk's own folder cannot be used like this");
     }
   }
 
-  private static List<String> names(String path) {
+  private static List<String> splitPath(String path) {
     if (path.isEmpty()) {
       return List.of();
     }
@@ -356,7 +356,7 @@ public final class SimulatedDisk implements Disk {
     private final String path;
     private final SimulatedInode file;
     private final OpenMode mode;
-    private final long openedGeneration = generation;
+    private final long crashCountAtOpen = crashCount;
     private boolean closed;
 
     Handle(String path, SimulatedInode file, OpenMode mode) {
@@ -380,8 +380,9 @@ public final class SimulatedDisk implements Disk {
         beginWriting(Operation.WRITE);
         int sizeBefore = file.size();
         long growth = Math.max(0, position + from.remaining() - sizeBefore);
-        int fitting = (int) Math.max(0, from.remaining() - Math.max(0, growth - usableBytes()));
-        file.write(Math.toIntExact(position), from, fitting);
+        int writableBytes =
+            (int) Math.max(0, from.remaining() - Math.max(0, growth - usableBytes()));
+        file.write(Math.toIntExact(position), from, writableBytes);
         updateUsedBytes(sizeBefore);
         if (from.hasRemaining()) {
           throw new IOException(path + ": no space left on device");
@@ -398,10 +399,12 @@ public final class SimulatedDisk implements Disk {
         } catch (IOException e) {
           file.writeBack(
               position -> faults.writeBackOfFailedSync(path, position),
-              SimulatedDisk.this::landStray);
+              SimulatedDisk.this::applyMisdirectedWrite);
           throw e;
         }
-        file.sync(position -> faults.writeBack(path, position), SimulatedDisk.this::landStray);
+        file.sync(
+            position -> faults.writeBack(path, position),
+            SimulatedDisk.this::applyMisdirectedWrite);
       }
     }
 
@@ -446,7 +449,7 @@ public final class SimulatedDisk implements Disk {
       if (closed) {
         throw new ClosedChannelException();
       }
-      if (openedGeneration != generation) {
+      if (crashCountAtOpen != crashCount) {
         throw new IOException(path + " was opened in an earlier life of the machine");
       }
     }

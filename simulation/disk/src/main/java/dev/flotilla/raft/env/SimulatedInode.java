@@ -20,8 +20,8 @@ final class SimulatedInode implements SimulatedNode {
 
   /** Receives the sector of a misdirected write. */
   @FunctionalInterface
-  interface Stray {
-    void land(SimulatedWriteBack.Misdirected where, byte[] bytes);
+  interface MisdirectedWriteHandler {
+    void accept(SimulatedWriteBack.Misdirected destination, byte[] bytes);
   }
 
   private byte[][] cache = new byte[0][];
@@ -65,20 +65,20 @@ final class SimulatedInode implements SimulatedNode {
     if (position >= size) {
       return 0;
     }
-    int at = Math.toIntExact(position);
-    int end = Math.min(size, Math.addExact(at, into.remaining()));
-    if (!unreadable.isEmpty() && end > at) {
-      int bad = unreadable.nextSetBit(at / SECTOR_BYTES);
+    int offset = Math.toIntExact(position);
+    int end = Math.min(size, Math.addExact(offset, into.remaining()));
+    if (!unreadable.isEmpty() && end > offset) {
+      int bad = unreadable.nextSetBit(offset / SECTOR_BYTES);
       if (bad >= 0 && bad <= (end - 1) / SECTOR_BYTES) {
         throw new IOException("Input/output error in sector " + bad);
       }
     }
-    for (int from = at; from < end; ) {
+    for (int from = offset; from < end; ) {
       int to = Math.min(end, sectorEnd(from));
       into.put(sector(cache, from / SECTOR_BYTES), from % SECTOR_BYTES, to - from);
       from = to;
     }
-    return end - at;
+    return end - offset;
   }
 
   /** Writes the next {@code count} bytes of the buffer. */
@@ -114,8 +114,8 @@ final class SimulatedInode implements SimulatedNode {
   }
 
   /** Writes the dirty sectors back. {@code outcome} gives the result for each position. */
-  void sync(LongFunction<SimulatedWriteBack> outcome, Stray stray) {
-    writeBack(outcome, stray);
+  void sync(LongFunction<SimulatedWriteBack> outcome, MisdirectedWriteHandler misdirected) {
+    writeBack(outcome, misdirected);
     durableSize = size;
   }
 
@@ -123,23 +123,23 @@ final class SimulatedInode implements SimulatedNode {
    * Writes the dirty sectors back, for either a successful or a failed sync. All bytes are clean
    * afterwards, so a sector that was not persisted is lost unless it is written again.
    */
-  void writeBack(LongFunction<SimulatedWriteBack> outcome, Stray stray) {
-    for (int at = dirty.nextSetBit(0); at >= 0; ) {
-      int sector = at / SECTOR_BYTES;
+  void writeBack(LongFunction<SimulatedWriteBack> outcome, MisdirectedWriteHandler misdirected) {
+    for (int offset = dirty.nextSetBit(0); offset >= 0; ) {
+      int sector = offset / SECTOR_BYTES;
       switch (outcome.apply((long) sector * SECTOR_BYTES)) {
-        case SimulatedWriteBack.Lands() -> land(sector);
+        case SimulatedWriteBack.Persisted() -> persist(sector);
         case SimulatedWriteBack.Lost() -> diverged.set(sector);
-        case SimulatedWriteBack.Misdirected where -> {
+        case SimulatedWriteBack.Misdirected destination -> {
           diverged.set(sector);
-          stray.land(where, sector(cache, sector).clone());
+          misdirected.accept(destination, sector(cache, sector).clone());
         }
       }
-      at = dirty.nextSetBit((sector + 1) * SECTOR_BYTES);
+      offset = dirty.nextSetBit((sector + 1) * SECTOR_BYTES);
     }
     dirty.clear();
   }
 
-  private void land(int sector) {
+  private void persist(int sector) {
     if (diverged.get(sector)) {
       setDurable(sector, withDirty(sector));
     } else {
@@ -149,14 +149,14 @@ final class SimulatedInode implements SimulatedNode {
   }
 
   /** Applies a misdirected write to the durable bytes. Ignores bytes beyond the durable size. */
-  void landStray(long position, byte[] bytes) {
+  void applyMisdirectedWrite(long position, byte[] bytes) {
     for (int i = 0; i < bytes.length && position + i < durableSize; ) {
-      int at = Math.toIntExact(position + i);
-      int count = Math.min(bytes.length - i, Math.min(sectorEnd(at), durableSize) - at);
-      int sector = at / SECTOR_BYTES;
-      byte[] hit = sector(durable, sector).clone();
-      System.arraycopy(bytes, i, hit, at % SECTOR_BYTES, count);
-      setDurable(sector, hit);
+      int offset = Math.toIntExact(position + i);
+      int count = Math.min(bytes.length - i, Math.min(sectorEnd(offset), durableSize) - offset);
+      int sector = offset / SECTOR_BYTES;
+      byte[] overwritten = sector(durable, sector).clone();
+      System.arraycopy(bytes, i, overwritten, offset % SECTOR_BYTES, count);
+      setDurable(sector, overwritten);
       diverged.set(sector);
       i += count;
     }
@@ -220,21 +220,21 @@ final class SimulatedInode implements SimulatedNode {
    * bytes, zeros or garbage. The file's size becomes the durable size, the current size, or a value
    * in between.
    *
-   * @param wholeSectors whether zeros and garbage also replace the synced bytes of a sector
+   * @param tearWholeSectors whether zeros and garbage also replace the synced bytes of a sector
    */
   @Override
-  public void crash(RandomGenerator random, boolean wholeSectors) {
+  public void crash(RandomGenerator random, boolean tearWholeSectors) {
     int crashSize = crashSize(random);
     double chanceOfNew = random.nextDouble();
     double chanceOfOld = random.nextDouble();
-    for (int at = dirty.nextSetBit(0); at >= 0; ) {
-      int sector = at / SECTOR_BYTES;
+    for (int offset = dirty.nextSetBit(0); offset >= 0; ) {
+      int sector = offset / SECTOR_BYTES;
       if (random.nextDouble() < chanceOfNew) {
         setDurable(sector, withDirty(sector));
       } else if (random.nextDouble() >= chanceOfOld) {
-        setDurable(sector, torn(sector, random.nextBoolean(), random, wholeSectors));
+        setDurable(sector, torn(sector, random.nextBoolean(), random, tearWholeSectors));
       }
-      at = dirty.nextSetBit((sector + 1) * SECTOR_BYTES);
+      offset = dirty.nextSetBit((sector + 1) * SECTOR_BYTES);
     }
     resetToDurable(crashSize);
   }
@@ -251,10 +251,11 @@ final class SimulatedInode implements SimulatedNode {
     return image;
   }
 
-  private byte[] torn(int sector, boolean garbage, RandomGenerator random, boolean wholeSectors) {
+  private byte[] torn(
+      int sector, boolean garbage, RandomGenerator random, boolean tearWholeSectors) {
     byte[] image = sector(durable, sector).clone();
     for (int i = 0; i < SECTOR_BYTES; i++) {
-      if (wholeSectors || dirty.get(sector * SECTOR_BYTES + i)) {
+      if (tearWholeSectors || dirty.get(sector * SECTOR_BYTES + i)) {
         image[i] = garbage ? (byte) random.nextInt() : 0;
       }
     }

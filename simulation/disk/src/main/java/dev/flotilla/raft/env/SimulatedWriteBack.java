@@ -2,11 +2,11 @@ package dev.flotilla.raft.env;
 
 /** The outcome of writing one dirty sector back to a simulated disk during a sync. */
 public sealed interface SimulatedWriteBack {
-  SimulatedWriteBack LANDS = new Lands();
+  SimulatedWriteBack PERSISTED = new Persisted();
   SimulatedWriteBack LOST = new Lost();
 
   /** The sector is written correctly. */
-  record Lands() implements SimulatedWriteBack {}
+  record Persisted() implements SimulatedWriteBack {}
 
   /** The disk reports success but keeps the old bytes. */
   record Lost() implements SimulatedWriteBack {}

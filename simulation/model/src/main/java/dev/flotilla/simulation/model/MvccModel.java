@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * enforces is the number of keys that expire per log entry, and it does not validate transactions.
  */
 public final class MvccModel {
-  private static final long GRACE_MILLIS = 500;
+  private static final long LEASE_GRACE_MILLIS = 500;
   private static final Comparator<ByteString> BYTE_ORDER =
       ByteString.unsignedLexicographicalComparator();
 
@@ -45,11 +45,11 @@ public final class MvccModel {
     long nextCheckAt;
   }
 
-  private static final class Refused extends RuntimeException {
+  private static final class RejectedException extends RuntimeException {
     private static final long serialVersionUID = 1;
     final Status status;
 
-    Refused(Status status) {
+    RejectedException(Status status) {
       this.status = status;
     }
   }
@@ -93,9 +93,9 @@ public final class MvccModel {
   }
 
   /** Starts a log entry: advances the clock, compacts, and revokes expired leases. */
-  public void begin(long entryTerm, long stampMillis) {
-    clock = Math.max(clock, stampMillis);
-    if (entryTerm > term && stampMillis > 0) {
+  public void beginEntry(long entryTerm, long timestampMillis) {
+    clock = Math.max(clock, timestampMillis);
+    if (entryTerm > term && timestampMillis > 0) {
       term = entryTerm;
       termStart = clock;
     }
@@ -123,7 +123,7 @@ public final class MvccModel {
   }
 
   private long expiresAt(Lease lease) {
-    return Math.max(lease.renewedAt, termStart) + lease.ttlMillis + GRACE_MILLIS;
+    return Math.max(lease.renewedAt, termStart) + lease.ttlMillis + LEASE_GRACE_MILLIS;
   }
 
   /** Deletes a lease and its keys. Returns the number of keys. */
@@ -175,16 +175,16 @@ public final class MvccModel {
         case COMPACT -> {
           long revision = command.getCompact().getRevision();
           if (revision <= compacted) {
-            throw new Refused(Status.STATUS_COMPACTED);
+            throw new RejectedException(Status.STATUS_COMPACTED);
           }
           if (revision > revision()) {
-            throw new Refused(Status.STATUS_FUTURE_REVISION);
+            throw new RejectedException(Status.STATUS_FUTURE_REVISION);
           }
           compacted = revision;
         }
         case GRANT_LEASE -> {
           if (leases.containsKey(command.getGrantLease().getId())) {
-            throw new Refused(Status.STATUS_LEASE_EXISTS);
+            throw new RejectedException(Status.STATUS_LEASE_EXISTS);
           }
           Lease lease = new Lease();
           lease.id = command.getGrantLease().getId();
@@ -197,7 +197,7 @@ public final class MvccModel {
         }
         case REVOKE_LEASE -> {
           if (liveLease(command.getRevokeLease().getId()) == null) {
-            throw new Refused(Status.STATUS_LEASE_NOT_FOUND);
+            throw new RejectedException(Status.STATUS_LEASE_NOT_FOUND);
           }
           revoke(command.getRevokeLease().getId());
         }
@@ -217,7 +217,7 @@ public final class MvccModel {
         }
         default -> {}
       }
-    } catch (Refused e) {
+    } catch (RejectedException e) {
       current = new TreeMap<>(revisions.getLast());
       newEvents.clear();
       result.clear().setStatus(e.status);
@@ -254,10 +254,10 @@ public final class MvccModel {
   private PutResponse put(PutRequest put) {
     KeyValue old = current.get(put.getKey());
     if (old == null && (put.getIgnoreValue() || put.getIgnoreLease())) {
-      throw new Refused(Status.STATUS_KEY_NOT_FOUND);
+      throw new RejectedException(Status.STATUS_KEY_NOT_FOUND);
     }
     if (put.getLease() != 0 && liveLease(put.getLease()) == null) {
-      throw new Refused(Status.STATUS_LEASE_NOT_FOUND);
+      throw new RejectedException(Status.STATUS_LEASE_NOT_FOUND);
     }
     long revision = revision() + 1;
     KeyValue kv =
@@ -287,10 +287,10 @@ public final class MvccModel {
   private RangeResponse range(RangeRequest range) {
     long revision = range.getRevision();
     if (revision > revision() + (newEvents.isEmpty() ? 0 : 1)) {
-      throw new Refused(Status.STATUS_FUTURE_REVISION);
+      throw new RejectedException(Status.STATUS_FUTURE_REVISION);
     }
     if (revision > 0 && revision < compacted) {
-      throw new Refused(Status.STATUS_COMPACTED);
+      throw new RejectedException(Status.STATUS_COMPACTED);
     }
     return range(
         range, revision <= 0 || revision > revision() ? current : revisions.get((int) revision));
@@ -325,8 +325,8 @@ public final class MvccModel {
         all.stream()
             .filter(kv -> kv.getModRevision() >= range.getMinModRevision())
             .filter(kv -> kv.getCreateRevision() >= range.getMinCreateRevision())
-            .filter(kv -> isUpTo(kv.getModRevision(), range.getMaxModRevision()))
-            .filter(kv -> isUpTo(kv.getCreateRevision(), range.getMaxCreateRevision()))
+            .filter(kv -> isWithinMax(kv.getModRevision(), range.getMaxModRevision()))
+            .filter(kv -> isWithinMax(kv.getCreateRevision(), range.getMaxCreateRevision()))
             .sorted(order(range))
             .toList();
     if (range.getLimit() > 0 && found.size() > range.getLimit()) {
@@ -339,7 +339,7 @@ public final class MvccModel {
     return response.build();
   }
 
-  private static boolean isUpTo(long revision, long max) {
+  private static boolean isWithinMax(long revision, long max) {
     return max == 0 || revision <= max;
   }
 

@@ -56,11 +56,11 @@ public final class MvccRequests {
     return RequestOp.newBuilder().setRequestRange(range).build();
   }
 
-  public static RangeRequest.Builder everything() {
+  public static RangeRequest.Builder allKeys() {
     return RangeRequest.newBuilder().setKey(ALL).setRangeEnd(ALL);
   }
 
-  public static Compare.Builder created(String key, long revision) {
+  public static Compare.Builder compareCreateRevision(String key, long revision) {
     return Compare.newBuilder()
         .setKey(utf8(key))
         .setTarget(Compare.CompareTarget.CREATE)

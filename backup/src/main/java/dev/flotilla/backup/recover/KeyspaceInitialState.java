@@ -1,0 +1,47 @@
+package dev.flotilla.backup.recover;
+
+import dev.flotilla.backup.replay.Replay;
+import dev.flotilla.kv.engine.KvEngine;
+import dev.flotilla.mvcc.MvccRestore;
+import dev.flotilla.proto.control.v1.GroupSpec;
+import dev.flotilla.raft.fsm.AppliedPosition;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Builds the state from which a keyspace (an MVCC group that serves etcd's API) restarts after a
+ * recovery from quorum loss. Not used for the metadata group.
+ *
+ * @param replayed the replay of the group's newest log, or null if no log survives
+ */
+record KeyspaceInitialState(@Nullable Replay replayed) implements InitialState {
+
+  static KeyspaceInitialState of(GroupSpec group, @Nullable Replay replayed, boolean acceptEmpty) {
+    if (replayed == null && !acceptEmpty) {
+      throw new RecoveryRefused(
+          "No copy is left of " + group.getName() + ".",
+          "Name a backup with --archive, or let it start empty with --accept-empty-slots.");
+    }
+    return new KeyspaceInitialState(replayed);
+  }
+
+  @Override
+  public List<String> notes() {
+    return List.of(
+        replayed == null
+            ? "All its keys and leases are lost, and it starts empty."
+            : "Its history is compacted, and its leases get their full time to live again.");
+  }
+
+  @Override
+  public long highestCounter() {
+    return replayed == null ? 0 : MvccRestore.highestCounter(replayed.engine());
+  }
+
+  @Override
+  public KvEngine build(AppliedPosition origin, List<Integer> initialVoters, KvEngine empty) {
+    KvEngine engine = replayed == null ? empty : replayed.engine();
+    MvccRestore.rebase(engine, origin);
+    return engine;
+  }
+}

@@ -1,0 +1,49 @@
+package dev.flotilla.bench.growth;
+
+import dev.flotilla.bench.report.GrowthTrial;
+import dev.flotilla.bench.testbed.Deployment;
+import dev.flotilla.bench.testbed.Testbed.Kind;
+import java.io.IOException;
+import java.util.Set;
+
+/**
+ * The benchmark part that measures how long a new cluster takes to approach the throughput of a
+ * warm cluster. Because the machine's speed drifts, the warm cluster is measured again in each
+ * round. The first round uses the warm cluster's own warm-up instead of starting a new cluster.
+ */
+record WarmUpTimePart(GrowthRun run) {
+  private static final double GOAL_FRACTION = 0.9;
+
+  void measure() throws IOException, InterruptedException {
+    Deployment warm = run.testbed().get(Kind.FLOTILLA);
+    WarmUpCurve first = run.warmUp(warm);
+    run.turns()
+        .runRounds(
+            run.timing().rounds,
+            round -> {
+              // Measure for twice the usual time, because the result is sensitive to this rate.
+              double warmRate =
+                  run.runTrial(
+                          GrowthTrial.WARM,
+                          round,
+                          warm,
+                          seconds -> run.formLoad(warm).writes(2 * seconds))
+                      .perSecond();
+              WarmUpCurve curve = round == 1 ? first : measureNewCluster(GOAL_FRACTION * warmRate);
+              run.add(GrowthTrial.NEW, round, curve.summarizeUntil(GOAL_FRACTION * warmRate));
+            });
+  }
+
+  private WarmUpCurve measureNewCluster(double goal) throws IOException, InterruptedException {
+    Deployment cluster = run.testbed().startFlotilla("--groups=1");
+    WarmUpCurve curve =
+        run.turns()
+            .runIsolated(
+                cluster.pids(),
+                () ->
+                    WarmUpCurve.measure(run.formLoad(cluster)::writes, run.timing().warmup, goal));
+    run.testbed().log.print("a new cluster, a second: %s", curve.rates());
+    run.testbed().keepOnly(Set.of(Kind.FLOTILLA));
+    return curve;
+  }
+}

@@ -1,0 +1,59 @@
+package dev.flotilla.bench.report;
+
+/**
+ * The kinds of trial (measured run) in {@code bench/run growth}, which measures warm-up, light
+ * load, scaling, and the cost of moves (slot migrations) and backups. The title is stored as a
+ * sample's {@code variant} label. A {@code BACKUP_BESIDE_} trial is the backup that serves as the
+ * baseline for the speed of a move or an export.
+ */
+public enum GrowthTrial {
+  WARM(Experiment.SPEED_UP, "warm"),
+  NEW(Experiment.SPEED_UP, "new"),
+  LIGHT(Experiment.SMALL_WRITES, ""),
+  LIGHT_ETCD(Experiment.SMALL_WRITES, Subject.ETCD, ""),
+  IDLE(Experiment.IDLE, ""),
+  IDLE_ETCD(Experiment.IDLE, Subject.ETCD, ""),
+  ONE_GROUP(Experiment.GROUP_WRITES, Subject.ONE_GROUP, ""),
+  MANY_GROUPS(Experiment.GROUP_WRITES, Subject.MANY_GROUPS, ""),
+  BEFORE_MOVE(Experiment.MOVE_WRITES, "before"),
+  DURING_MOVE(Experiment.MOVE_WRITES, "during"),
+  AFTER_MOVE(Experiment.MOVE_WRITES, "afterwards"),
+  BACKUP_BESIDE_MOVE(Experiment.IDLE_MOVES, "backup create"),
+  IDLE_MOVE(Experiment.IDLE_MOVES, "groups remove"),
+  WITHOUT_BACKUP(Experiment.BACKUP_WRITES, "without backup create"),
+  DURING_BACKUP(Experiment.BACKUP_WRITES, "with backup create"),
+  WITHOUT_ARCHIVE(Experiment.ARCHIVING, "without backup run"),
+  DURING_ARCHIVE(Experiment.ARCHIVING, "with backup run"),
+  BACKUP_BESIDE_EXPORT(Experiment.EXPORTS, "backup create"),
+  EXPORT(Experiment.EXPORTS, "export");
+
+  // The column headings of the additional metrics that are compared with performance targets.
+  public static final String SECONDS_TO_FULL_SPEED = "s until 0.9 of the warm rate";
+  public static final String GAVE_UP = "gave up before that";
+  public static final String DEVICE_BYTES = "written by the device, bytes";
+  public static final String CPU_PERCENT = "% of a core";
+  public static final String ESTIMATED_SECONDS_LEFT = "announced after 10 s, s";
+  public static final String ACTUAL_SECONDS_LEFT = "left after 10 s, s";
+
+  public final Experiment experiment;
+  public final Subject subject;
+  public final String title;
+
+  GrowthTrial(Experiment experiment, String title) {
+    this(experiment, Subject.FLOTILLA, title);
+  }
+
+  GrowthTrial(Experiment experiment, Subject subject, String title) {
+    this.experiment = experiment;
+    this.subject = subject;
+    this.title = title;
+  }
+
+  /**
+   * Returns the variant label of an {@link Experiment#SCALING} trial with the given number of
+   * groups under load.
+   */
+  public static String scalingVariant(int count) {
+    return count == 1 ? "one group under load" : count + " groups under load";
+  }
+}

@@ -1,0 +1,159 @@
+package dev.flotilla.bench.scenarios;
+
+import dev.flotilla.bench.client.FlotillaDrivers;
+import dev.flotilla.bench.client.LoadClient;
+import dev.flotilla.bench.client.LocalLoadClient.LoadCase;
+import dev.flotilla.bench.client.Reading;
+import dev.flotilla.bench.load.Mix;
+import dev.flotilla.bench.report.Experiment;
+import dev.flotilla.bench.server.LocalHttp;
+import dev.flotilla.bench.server.Loopback;
+import dev.flotilla.bench.server.Processes;
+import dev.flotilla.bench.testbed.BenchWorkspace;
+import dev.flotilla.bench.testbed.Benchmark;
+import dev.flotilla.bench.testbed.Builds;
+import dev.flotilla.bench.testbed.Converters;
+import dev.flotilla.bench.testbed.Deployment;
+import dev.flotilla.bench.testbed.Scale;
+import dev.flotilla.bench.testbed.Testbed;
+import dev.flotilla.bench.testbed.Timing;
+import dev.flotilla.bench.testbed.TrialRunner;
+import dev.flotilla.bench.testbed.TrialRunner.Candidate;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicLong;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/**
+ * The {@code bench/run watching} command, which measures the overhead of monitoring. The command
+ * compares writes without monitoring, with the dashboard's event stream and metrics scrapes, and
+ * with a browser that also shows the dashboard.
+ */
+@Command(
+    name = "watching",
+    description = {
+      "Measures what the dashboard and the scraping of metrics cost a cluster.",
+      "Nine nodes in processes of their own, three groups, and the balancer; each protocol gets --warmup. A browser draws on the same cores here, which it would not do elsewhere: the feed alone is what the cluster pays."
+    })
+public final class MonitoringBenchmark extends Benchmark {
+  private static final double LEAD_IN_SECONDS = 3;
+
+  @Mixin private Timing timing = new Timing(5, 15, 60);
+
+  @Option(
+      names = "--clients",
+      description = "At the balancer's form, and again over the native stream.")
+  private int clients = 64;
+
+  @Option(
+      names = "--scrape",
+      paramLabel = "TIME",
+      converter = Converters.PositiveSeconds.class,
+      description = "From one scrape of all metrics pages to the next.")
+  private double scrape = 5;
+
+  @Option(
+      names = "--browser",
+      paramLabel = "COMMAND",
+      description = "A Chromium. Without one, its turns are left out.")
+  private String browser = "chromium";
+
+  public MonitoringBenchmark(BenchWorkspace workspace) {
+    super(workspace, 23_080);
+  }
+
+  @Override
+  protected Scale validateOptions() {
+    require(clients >= 1, "--clients: at least 1");
+    return timing.scale();
+  }
+
+  @Override
+  protected int measure(Builds builds) throws IOException, InterruptedException {
+    return run(builds, this::compare);
+  }
+
+  private void compare(Testbed testbed, TrialRunner runner)
+      throws IOException, InterruptedException {
+    // Resolve the browser to an absolute path, because it is started in a different working
+    // directory.
+    String program =
+        Loopback.firstLine(
+            "dash", "sh", "-c", "p=$(command -v \"$0\") && realpath -qes \"$p\"", browser);
+    Deployment cluster = testbed.startFlotilla();
+    LoadClient client = testbed.startWriteClient(cluster, Scale.VALUE_BYTES);
+    LoadCase httpWrites = new LoadCase(FlotillaDrivers.FORM, Mix.SET, clients);
+    LoadCase streamWrites = new LoadCase(FlotillaDrivers.STREAM, Mix.SET, clients);
+    client.run(httpWrites, timing.warmup, 1);
+    client.run(streamWrites, timing.warmup, 1);
+    for (Experiment experiment : List.of(Experiment.WATCHED_FORMS, Experiment.WATCHED_STREAM)) {
+      LoadCase loadCase = experiment == Experiment.WATCHED_FORMS ? httpWrites : streamWrites;
+      Reading.Generator unmonitored = _ -> client.run(loadCase, LEAD_IN_SECONDS, timing.seconds);
+      Reading.Generator monitored = seconds -> withFeedAndScrapes(cluster, unmonitored, seconds);
+      List<Candidate> candidates = new ArrayList<>();
+      candidates.add(new Candidate("nobody", cluster, unmonitored));
+      candidates.add(new Candidate("feed and scrapes", cluster, monitored));
+      if (!program.isEmpty()) {
+        candidates.add(
+            new Candidate(
+                "a browser besides",
+                cluster,
+                seconds -> withBrowser(testbed, program, cluster, monitored, seconds)));
+      }
+      runner.measure(experiment, timing.wholeSeconds(), candidates);
+    }
+  }
+
+  private Reading withFeedAndScrapes(Deployment cluster, Reading.Generator load, int seconds)
+      throws IOException, InterruptedException {
+    List<String> addresses = new ArrayList<>(cluster.nodeAddresses());
+    addresses.add(cluster.address());
+    AtomicLong scrapes = new AtomicLong();
+    Future<?> feed = LocalHttp.drainStream(cluster.address(), "/api/events");
+    try (BackgroundRepeater _ =
+        new BackgroundRepeater(
+            Timing.duration(scrape),
+            () -> {
+              for (String address : addresses) {
+                scrapes.addAndGet(
+                    LocalHttp.send("GET", address, "/metrics", "").statusCode() == 200 ? 1 : 0);
+              }
+            })) {
+      Reading reading = load.run(seconds);
+      if (feed.isDone()) {
+        throw new IOException("the dashboard's feed has ended");
+      }
+      return reading.withDetail("scrapes", scrapes.doubleValue());
+    } finally {
+      feed.cancel(true);
+    }
+  }
+
+  private static Reading withBrowser(
+      Testbed testbed, String program, Deployment cluster, Reading.Generator load, int seconds)
+      throws IOException, InterruptedException {
+    Processes processes = testbed.newProcesses("browser");
+    try {
+      processes.start(
+          "browser",
+          List.of(
+              program,
+              "--headless=new",
+              "--no-sandbox",
+              "--disable-gpu",
+              "--user-data-dir=" + processes.directory().resolve("profile"),
+              "--remote-debugging-port=0",
+              "--window-size=1400,1000",
+              "http://" + cluster.address() + "/"),
+          Map.of());
+      return load.run(seconds);
+    } finally {
+      testbed.discard(processes);
+    }
+  }
+}

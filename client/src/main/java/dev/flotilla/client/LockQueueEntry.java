@@ -1,0 +1,198 @@
+package dev.flotilla.client;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.lock.Contender;
+import dev.flotilla.client.lock.Contender.Step;
+import dev.flotilla.client.lock.LockKeys;
+import dev.flotilla.client.routing.request.MvccAnswer;
+import dev.flotilla.proto.mvcc.v1.Status;
+import dev.flotilla.proto.task.PeriodicTask;
+import dev.flotilla.proto.task.Tasks;
+import dev.flotilla.range.KeyInterval;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * An entry in the wait queue of a distributed lock or leader election, following etcd's lock
+ * recipe. The entry is a key attached to a lease, and each waiter watches its predecessor's key.
+ * This class owns the lease and executes the steps that a {@link Contender} prescribes.
+ */
+final class LockQueueEntry implements AutoCloseable {
+  /**
+   * The interval at which a waiter checks its lease, and a lock holder checks that its key still
+   * exists.
+   */
+  private static final Duration CHECK_INTERVAL = Duration.ofSeconds(2);
+
+  private final KeyspaceCalls calls;
+  private final PeriodicTask checks = Tasks.PROCESS.named("lock-check");
+  private final Lease lease;
+  private final Contender contender;
+
+  private LockQueueEntry(KeyspaceCalls calls, ByteString name, ByteString value, Duration ttl) {
+    this.calls = calls;
+    this.lease = Lease.grant(calls, ttl);
+    this.contender = new Contender(name, value, lease.id(), ignored -> false);
+  }
+
+  /**
+   * Waits until the lock is acquired. If the lease expires in the meantime, a new entry is queued.
+   *
+   * @return the entry that holds the lock, or empty on timeout, in which case the entry is removed
+   *     from the queue
+   */
+  static Optional<LockQueueEntry> await(
+      KeyspaceCalls calls, ByteString name, ByteString value, Duration ttl, Duration timeout) {
+    try {
+      return acquire(calls, name, value, ttl, timeout);
+    } catch (UnknownOutcomeException e) {
+      // Any key that was written is deleted with its lease, so the lock is certainly not held.
+      throw new NotAppliedException(Outcome.Reason.UNAVAILABLE, String.valueOf(e.getMessage()));
+    }
+  }
+
+  private static Optional<LockQueueEntry> acquire(
+      KeyspaceCalls calls, ByteString name, ByteString value, Duration ttl, Duration timeout) {
+    long startNanos = System.nanoTime();
+    LockQueueEntry entry = new LockQueueEntry(calls, name, value, ttl);
+    boolean acquired = false;
+    try {
+      while (true) {
+        try {
+          if (!entry.isHeld()) {
+            entry.close();
+            entry = new LockQueueEntry(calls, name, value, ttl);
+          }
+          acquired = entry.awaitHeadOfQueue(startNanos, timeout);
+          return acquired ? Optional.of(entry) : Optional.empty();
+        } catch (FlotillaException e) {
+          if (KeyspaceCalls.isLeaseEnded(e)) {
+            entry.close();
+          } else if (!remaining(startNanos, timeout).isPositive() || !calls.mayRetry(e)) {
+            throw e;
+          }
+        }
+      }
+    } finally {
+      if (!acquired) {
+        entry.close();
+      }
+    }
+  }
+
+  private static Duration remaining(long startNanos, Duration timeout) {
+    return timeout.minusNanos(System.nanoTime() - startNanos);
+  }
+
+  private boolean awaitHeadOfQueue(long startNanos, Duration timeout) {
+    while (true) {
+      requireHeld();
+      switch (contender.step()) {
+        case Step.Write write -> contender.onWriteResult(calls.commit(write.txn().toBuilder()));
+        case Step.Read read -> contender.onReadResult(calls.query(read.query()));
+        case Step.Await await -> {
+          if (!awaitChange(await, startNanos, timeout)) {
+            return false;
+          }
+          contender.recheck();
+        }
+        case Step.Acquired unused -> {
+          calls.after(CHECK_INTERVAL.toNanos(), this::checkKey);
+          return true;
+        }
+      }
+    }
+  }
+
+  private boolean awaitChange(Step.Await await, long startNanos, Duration timeout) {
+    Watch predecessor = new Watch(calls, KeyInterval.ofKey(await.predecessor()), await.revision());
+    Duration left;
+    do {
+      left = remaining(startNanos, timeout);
+      if (!left.isPositive()) {
+        return false;
+      }
+      requireHeld();
+    } while (!mayHaveChanged(
+        predecessor, left.compareTo(CHECK_INTERVAL) < 0 ? left : CHECK_INTERVAL));
+    return true;
+  }
+
+  private static boolean mayHaveChanged(Watch predecessor, Duration time) {
+    try {
+      return !predecessor.next(time).isEmpty();
+    } catch (NotAppliedException e) {
+      if (e.reason() == Outcome.Reason.INVALID) {
+        return true; // the history has just been compacted
+      }
+      throw e;
+    }
+  }
+
+  private void requireHeld() {
+    if (!isHeld()) {
+      throw new NotAppliedException(
+          Outcome.Reason.UNAVAILABLE, "the lease ended while waiting, and the place is lost");
+    }
+  }
+
+  /**
+   * Periodically checks that the holder's key still exists. If an operator deletes the key, the
+   * lease stays alive although the lock has passed to the next waiter.
+   */
+  private void checkKey() {
+    if (isHeld()) {
+      checks
+          .start(this::revokeIfKeyIsGone)
+          .whenComplete((done, failure) -> calls.after(CHECK_INTERVAL.toNanos(), this::checkKey));
+    }
+  }
+
+  private CompletableFuture<?> revokeIfKeyIsGone() {
+    return calls
+        .submit(contender.ownKeyQuery())
+        .thenAccept(response -> {
+          if (response instanceof MvccAnswer.Read read
+              && read.result().getStatus() == Status.STATUS_OK
+              && !contender.hasOwnKey(read.result())) {
+            lease.revoke();
+          }
+        });
+  }
+
+  long fencingToken() {
+    return contender.createRevision();
+  }
+
+  boolean isHeld() {
+    return lease.isAlive();
+  }
+
+  Duration timeLeft() {
+    return lease.timeLeft();
+  }
+
+  CompletableFuture<Void> whenLeaseEnds() {
+    return lease.ended();
+  }
+
+  /**
+   * Replaces the value of the entry's key, as etcd's {@code Proclaim} does.
+   *
+   * @throws NotAppliedException if the entry no longer exists
+   */
+  void put(ByteString value) {
+    if (!calls
+        .commit(LockKeys.proclaim(contender.key(), fencingToken(), value))
+        .getTxn()
+        .getSucceeded()) {
+      throw new NotAppliedException(Outcome.Reason.CONDITION, "the leadership is lost");
+    }
+  }
+
+  @Override
+  public void close() {
+    lease.close();
+  }
+}

@@ -1,0 +1,46 @@
+package dev.flotilla.client.routing;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lets a caller stop a call's retries before the deadline or continue them beyond it, and observe
+ * the call's waits and retries. The router calls the methods on any thread, so they must be fast
+ * and thread-safe.
+ */
+public interface RetryPolicy {
+  RetryPolicy UNTIL_DEADLINE = new RetryPolicy() {};
+
+  /**
+   * Returns whether to make another attempt after a failed one, or after a wait for a leader or a
+   * lock. Returning false ends the call.
+   *
+   * @param inDoubt whether an earlier attempt may have taken effect
+   */
+  default boolean mayRetry(boolean inDoubt) {
+    return true;
+  }
+
+  /**
+   * Returns whether to restart the timeout of a transaction that would otherwise end with an
+   * unknown outcome.
+   */
+  default boolean awaitsOutcome() {
+    return false;
+  }
+
+  /**
+   * Reports an interval that the call spent waiting. As a wait continues, the same time may be
+   * reported again.
+   *
+   * @param group the group that was awaited, or 0 if there is no particular one
+   */
+  default void onWait(LatencyPhase phase, int group, long fromNanos, long toNanos) {}
+
+  /** Called for each attempt after the first. */
+  default void onRetry() {}
+
+  /** Returns the span under which a balancer should trace the call, or null if there is none. */
+  default @Nullable TraceParent traceParent() {
+    return null;
+  }
+}

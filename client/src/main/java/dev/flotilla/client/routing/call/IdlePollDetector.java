@@ -1,0 +1,35 @@
+package dev.flotilla.client.routing.call;
+
+/**
+ * Detects when the watches of a group have seen no new log entry for so long that the leader should
+ * be checked, because a leader that is partitioned from its group still serves their polls. A long
+ * poll checks the leader while it waits, but short polls end too early for that. Thread-safe.
+ */
+final class IdlePollDetector {
+  private long newestIndex;
+  private boolean idle;
+  private long idleSinceNanos;
+
+  /**
+   * Records the end of a poll, and returns whether to check the leader now.
+   *
+   * @param index the log index of the response, or 0 if there was no response
+   */
+  synchronized boolean onPollEnded(long index, long nowNanos) {
+    if (index > newestIndex) {
+      newestIndex = index;
+      idle = false;
+    } else if (!idle) {
+      idle = true;
+      idleSinceNanos = nowNanos;
+    } else if (nowNanos - idleSinceNanos >= RetryState.POLL_CHECK_NANOS) {
+      idleSinceNanos = nowNanos;
+      return true;
+    }
+    return false;
+  }
+
+  synchronized void leaderChecked() {
+    idle = false;
+  }
+}

@@ -1,0 +1,84 @@
+package dev.flotilla.client.routing.call;
+
+import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.client.routing.RouterOptions;
+import dev.flotilla.client.routing.request.RetryReason;
+import io.github.resilience4j.core.IntervalFunction;
+import io.github.resilience4j.retry.Retry;
+import io.github.resilience4j.retry.RetryConfig;
+import java.util.random.RandomGenerator;
+
+/**
+ * Limits the retries of requests to a group by bounded exponential back-off with jitter, and a
+ * budget.
+ *
+ * <p>The budget is a token bucket that limits the load which retries add to an unhealthy group.
+ * Each new request earns a fraction of a token, each retry costs one, and a few tokens per second
+ * allow a client with few requests to retry too.
+ */
+final class RetryBudget {
+  static final long NONE_LEFT = -1;
+
+  private static final double EARNED_PER_SECOND = 10;
+  private static final double EARNED_PER_REQUEST = 0.2;
+  private static final long FIRST_BACKOFF_MILLIS = 2;
+  private static final long MAX_BACKOFF_MILLIS = 50;
+
+  private final Retry retry;
+  private final RouterEnvironment.Ticker ticker;
+  private final double maxTokens;
+
+  // Guarded by this.
+  private double tokens;
+  private long lastNanos;
+
+  RetryBudget(RouterOptions options, RouterEnvironment environment) {
+    RetryConfig config =
+        RetryConfig.<RetryReason>custom()
+            .maxAttempts(options.maxAttempts())
+            .retryOnResult(reason -> true)
+            .intervalFunction(backoff(environment.random()))
+            .build();
+    retry = Retry.of("router", config);
+    ticker = environment.ticker();
+    maxTokens = options.retryReserve();
+    tokens = maxTokens;
+    lastNanos = ticker.nanoTime();
+  }
+
+  /**
+   * Returns a back-off that doubles up to the maximum, with jitter between 50% and 100% of each
+   * delay.
+   */
+  private static IntervalFunction backoff(RandomGenerator random) {
+    return attempt -> {
+      long full = Math.min(MAX_BACKOFF_MILLIS, FIRST_BACKOFF_MILLIS << Math.min(attempt - 1, 16));
+      return Math.max(1, full / 2 + random.nextLong(full / 2 + 1));
+    };
+  }
+
+  /** Adds a fraction of a token. Call for each new request. */
+  synchronized void deposit() {
+    tokens = Math.min(maxTokens, tokens + EARNED_PER_REQUEST);
+  }
+
+  /** Takes a token for one retry, or returns false if none is left. */
+  synchronized boolean spend() {
+    long now = ticker.nanoTime();
+    tokens = Math.min(maxTokens, tokens + (now - lastNanos) * 1e-9 * EARNED_PER_SECOND);
+    lastNanos = now;
+    if (tokens < 1) {
+      return false;
+    }
+    tokens -= 1;
+    return true;
+  }
+
+  /**
+   * Returns a context that counts one request's attempts, and after each yields the back-off in
+   * milliseconds or {@link #NONE_LEFT}.
+   */
+  Retry.AsyncContext<RetryReason> begin() {
+    return retry.asyncContext();
+  }
+}

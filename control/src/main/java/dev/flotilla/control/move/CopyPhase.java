@@ -1,0 +1,261 @@
+package dev.flotilla.control.move;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import dev.flotilla.proto.control.v1.Move;
+import dev.flotilla.proto.kv.v1.Export;
+import dev.flotilla.proto.kv.v1.Freeze;
+import dev.flotilla.proto.kv.v1.ImportPage;
+import dev.flotilla.proto.kv.v1.MoveCommand;
+import dev.flotilla.proto.kv.v1.MoveQuery;
+import dev.flotilla.proto.kv.v1.MoveResult;
+import dev.flotilla.proto.kv.v1.MoveStatus;
+import dev.flotilla.proto.kv.v1.Page;
+import dev.flotilla.proto.kv.v1.Seal;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The copy phase of a move (slot migration), which uses iterative pre-copy. Pages of records are
+ * exported from the source group and imported into the target group until the backlog of changes is
+ * small. The source then freezes the slots (blocks requests for them), and the last page carries
+ * the seal, a digest with which the target verifies its copy. Any error fails the whole phase.
+ */
+final class CopyPhase {
+  /** The maximum number of imports that may be in flight while the next page is exported. */
+  private static final int MAX_PENDING_IMPORTS = 2;
+
+  /**
+   * A page above this size is fully imported before the next export starts, because its in-memory
+   * copies could fill a small heap.
+   */
+  private static final int MAX_PIPELINED_PAGE_BYTES = 1 << 20;
+
+  /**
+   * The number of consecutive pages without a smaller backlog after which the copy is considered
+   * not to converge.
+   */
+  private static final int MAX_STALLS = 8;
+
+  /**
+   * The number of pages by which the slots may exceed their estimated size before they count as
+   * growing.
+   */
+  private static final int SLACK_PAGES = 16;
+
+  /**
+   * The round trips during a freeze. The freeze command, the last export and its import each need
+   * one to a leader and one from the leader to a majority.
+   */
+  private static final int SEAL_ROUND_TRIPS = 6;
+
+  /**
+   * The round-trip time for which a page grows by one configured page size. Only one page is
+   * transferred per round trip, so high-latency links need larger pages.
+   */
+  private static final long ROUND_TRIP_NANOS_PER_PAGE = TimeUnit.MILLISECONDS.toNanos(20);
+
+  private static final int MAX_PAGE_SCALE = 4;
+
+  private final MoveContext context;
+  private final GroupSteps steps;
+  private final Move move;
+  private final AttemptLimits limits;
+  private final CompletableFuture<?> slotsAvailable;
+  private final CompletableFuture<Seal> sealed = new CompletableFuture<>();
+
+  /** The pending imports, which complete in order. */
+  private final Deque<CompletableFuture<MoveResult>> imports = new ArrayDeque<>();
+
+  private long pages;
+  private long copiedBytes;
+  private boolean scanComplete;
+  private boolean freezePermitRequested;
+  private long smallestBacklog = Long.MAX_VALUE;
+  private int stalls;
+  private OptionalLong frozenAtNanos = OptionalLong.empty();
+
+  /**
+   * Creates the copy phase of a move.
+   *
+   * @param slotsAvailable completes when the move has been committed or aborted and a group serves
+   *     the slots again
+   */
+  CopyPhase(
+      MoveContext context, Move move, AttemptLimits limits, CompletableFuture<?> slotsAvailable) {
+    this.context = context;
+    this.steps = context.steps();
+    this.move = move;
+    this.limits = limits;
+    this.slotsAvailable = slotsAvailable;
+  }
+
+  /** Starts copying. The future completes when the target has accepted the seal. */
+  CompletableFuture<Seal> run() {
+    propagateFailure(
+        Timers.repeatUntilDone(() -> sealed.isDone() ? completedFuture(true) : copyPage()));
+    return sealed;
+  }
+
+  /** Returns when the freeze command was sent, or empty if it has not been sent. */
+  OptionalLong frozenAtNanos() {
+    return frozenAtNanos;
+  }
+
+  private void propagateFailure(CompletableFuture<?> step) {
+    var _ =
+        step.whenComplete((_, failure) -> {
+          if (failure != null) {
+            sealed.completeExceptionally(failure);
+          }
+        });
+  }
+
+  private CompletableFuture<Boolean> copyPage() {
+    int pageBytes = scaleForLatency(context.settings().pageBytes());
+    Export.Builder export =
+        Export.newBuilder()
+            .addAllSlots(move.getSlotsList())
+            .setPage(++pages)
+            .setMaxBytes(
+                isThrottled() && context.throttle().isUnderLoad(move) ? pageBytes / 4 : pageBytes);
+    return steps
+        .query(move.getSource(), move.getId(), MoveQuery.newBuilder().setExport(export))
+        .thenCompose(result ->
+            sealed.isDone()
+                ? completedFuture(true)
+                : onExported(steps.requireOk(move.getSource(), result)));
+  }
+
+  private int scaleForLatency(int bytes) {
+    return bytes
+        * (int) Math.min(1 + steps.distanceNanos() / ROUND_TRIP_NANOS_PER_PAGE, MAX_PAGE_SCALE);
+  }
+
+  /**
+   * Returns whether to throttle. Only the initial scan is throttled, and only if the slots are not
+   * growing quickly.
+   */
+  private boolean isThrottled() {
+    return limits.throttled() && !scanComplete && !hasGrown(2);
+  }
+
+  private boolean hasGrown(int factor) {
+    return copiedBytes
+        > factor * (move.getBytes() + (long) SLACK_PAGES * context.settings().pageBytes());
+  }
+
+  private CompletableFuture<Boolean> onExported(MoveResult result) {
+    Page page = result.getPage();
+    CompletableFuture<MoveResult> imported = importInOrder(page);
+    if (page.hasSeal()) {
+      return imported.thenApply(_ -> {
+        sealed.complete(page.getSeal());
+        return true;
+      });
+    }
+    copiedBytes += page.getRecords().size();
+    scanComplete = result.getScanned();
+    CompletableFuture<?> oldest =
+        imports.size() > MAX_PENDING_IMPORTS ? imports.remove() : completedFuture(true);
+    CompletableFuture<?> capacity =
+        page.getRecords().size() > MAX_PIPELINED_PAGE_BYTES ? imported : oldest;
+    return capacity.thenCombine(beforeNextPage(result, imported), (_, _) -> false);
+  }
+
+  private CompletableFuture<?> beforeNextPage(MoveResult result, CompletableFuture<?> imported) {
+    if (frozenAtNanos.isPresent()) {
+      return completedFuture(true);
+    }
+    if (!scanComplete && !hasGrown(8)) {
+      return isThrottled() ? context.throttle().awaitBudget(move) : completedFuture(true);
+    }
+    if (!freezePermitRequested) {
+      freezePermitRequested = true;
+      CompletableFuture<@Nullable Void> permit = context.freezePermit().acquire(slotsAvailable);
+      if (!permit.isDone()) {
+        // Only one move may freeze at a time. The backlog grows during the wait, so another page is
+        // copied afterwards.
+        return permit;
+      }
+    }
+    long backlog = result.getBacklogBytes();
+    if (scanComplete && backlog <= scaleForLatency(context.settings().backlogBytes())) {
+      return freeze(imported, limits.freezeNanos());
+    }
+    stalls = backlog < smallestBacklog ? 0 : stalls + 1;
+    smallestBacklog = Math.min(smallestBacklog, backlog);
+    if (scanComplete && stalls < MAX_STALLS) {
+      return completedFuture(true);
+    }
+    if (move.getSlotsCount() > 1) {
+      throw MoveFailure.tooBusy("the slots change faster than they are copied");
+    }
+    return freeze(imported, Math.max(limits.freezeNanos(), AttemptLimits.MAX_FREEZE_NANOS));
+  }
+
+  private CompletableFuture<?> freeze(CompletableFuture<?> imported, long workNanos) {
+    long limitNanos = workNanos + SEAL_ROUND_TRIPS * steps.distanceNanos();
+    return imported
+        .thenCompose(_ -> context.records().confirmUndecided(move))
+        .thenCompose(undecided -> {
+          if (!undecided || sealed.isDone()) {
+            throw new MoveFailure("another driver has aborted the move");
+          }
+          frozenAtNanos = OptionalLong.of(context.timers().nanoTime());
+          String timeoutMessage =
+              "the handover would have held requests for more than "
+                  + TimeUnit.NANOSECONDS.toMillis(limitNanos)
+                  + " ms";
+          context
+              .timers()
+              .after(
+                  limitNanos,
+                  () -> sealed.completeExceptionally(MoveFailure.tooBusy(timeoutMessage)));
+          Freeze.Builder freeze = Freeze.newBuilder().addAllSlots(move.getSlotsList());
+          return steps.command(
+              move.getSource(), move.getId(), MoveCommand.newBuilder().setFreeze(freeze));
+        })
+        .thenApply(result -> steps.requireOk(move.getSource(), result));
+  }
+
+  /** Sends the page immediately, and resends it if it arrived before the previous page. */
+  private CompletableFuture<MoveResult> importInOrder(Page page) {
+    CompletableFuture<?> previous = imports.isEmpty() ? completedFuture(true) : imports.getLast();
+    CompletableFuture<MoveResult> sent = send(page);
+    CompletableFuture<MoveResult> imported =
+        previous
+            .thenCompose(_ -> sent)
+            .thenCompose(result ->
+                result.getStatus() == MoveStatus.MOVE_STATUS_OUT_OF_ORDER ? send(page) : sent)
+            .thenApply(result -> steps.requireOk(move.getTarget(), result));
+    propagateFailure(imported);
+    imports.add(imported);
+    return imported;
+  }
+
+  /**
+   * Sends a page to the target. The last page is resent until the target's clock has reached the
+   * seal's timestamp, or the freeze has timed out.
+   */
+  private CompletableFuture<MoveResult> send(Page page) {
+    ImportPage.Builder step =
+        ImportPage.newBuilder().addAllSlots(move.getSlotsList()).setPage(page);
+    return steps
+        .command(move.getTarget(), move.getId(), MoveCommand.newBuilder().setImportPage(step))
+        .thenCompose(result -> {
+          if (result.getStatus() != MoveStatus.MOVE_STATUS_EARLY || sealed.isDone()) {
+            return completedFuture(result);
+          }
+          long behindMillis = page.getSeal().getClockMillis() - result.getClockMillis();
+          return context
+              .timers()
+              .sleep(TimeUnit.MILLISECONDS.toNanos(behindMillis))
+              .thenCompose(_ -> send(page));
+        });
+  }
+}

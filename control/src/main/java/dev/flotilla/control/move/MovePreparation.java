@@ -1,0 +1,134 @@
+package dev.flotilla.control.move;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.proto.control.v1.Move;
+import dev.flotilla.proto.kv.v1.MoveResult;
+import dev.flotilla.proto.kv.v1.SlotSize;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Prepares a move (slot migration). The preparation checks the clock skew between the two groups,
+ * surveys (measures) the candidate slots, and keeps as many as fit the size limit.
+ */
+final class MovePreparation {
+  /**
+   * The maximum clock skew. Depending on its direction, skew makes keys expire early at the target,
+   * or delays the handover until the target's clock catches up.
+   */
+  private static final long MAX_SKEW_MILLIS = 200;
+
+  /**
+   * The delay before each move under client load. Even the smallest move makes every process read a
+   * new slot table.
+   */
+  private static final long START_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
+  /** Bounds the survey of a slot that grows as fast as it is read. */
+  private static final int MAX_SURVEY_STEPS = 4_096;
+
+  private final MoveContext context;
+  private final GroupSteps steps;
+  private final Move proposed;
+  private List<Integer> slots;
+  private ByteString cursor = ByteString.EMPTY;
+  private int surveySteps;
+
+  /** The size so far of the slot that is being surveyed. */
+  private final SlotSize.Builder currentSlot = SlotSize.newBuilder();
+
+  // The totals of the slots before the current one.
+  private long keys;
+  private long bytes;
+
+  private MovePreparation(MoveContext context, Move proposed) {
+    this.context = context;
+    this.steps = context.steps();
+    this.proposed = proposed;
+    this.slots = proposed.getSlotsList();
+  }
+
+  /** Returns the move, reduced to a prefix of its slots and annotated with their size. */
+  static CompletableFuture<Move> prepare(MoveContext context, Move proposed) {
+    MovePreparation preparation = new MovePreparation(context, proposed);
+    return preparation
+        .compareClocks()
+        .thenCompose(_ -> preparation.yieldToClients())
+        .thenCompose(_ -> preparation.measure());
+  }
+
+  private CompletableFuture<?> yieldToClients() {
+    if (!context.throttle().isUnderLoad(proposed)) {
+      return completedFuture(true);
+    }
+    slots = slots.subList(0, Math.clamp(context.settings().maxSlots() / 4, 1, slots.size()));
+    return context.timers().sleep(START_DELAY_NANOS);
+  }
+
+  private CompletableFuture<Long> compareClocks() {
+    long startNanos = context.timers().nanoTime();
+    return clockOf(proposed.getSource())
+        .thenCombine(
+            clockOf(proposed.getTarget()),
+            (source, target) -> {
+              long elapsed =
+                  TimeUnit.NANOSECONDS.toMillis(context.timers().nanoTime() - startNanos);
+              long skew = Math.abs(source - target) - elapsed;
+              if (skew > MAX_SKEW_MILLIS) {
+                throw new MoveFailure(
+                    "the clocks of %s and %s differ by %s ms; at most %s are allowed"
+                        .formatted(
+                            steps.name(proposed.getSource()),
+                            steps.name(proposed.getTarget()),
+                            skew,
+                            MAX_SKEW_MILLIS));
+              }
+              return skew;
+            });
+  }
+
+  private CompletableFuture<Long> clockOf(int group) {
+    return steps
+        .survey(group, 0, List.of(), ByteString.EMPTY)
+        .thenApply(result -> steps.requireOk(group, result).getClockMillis());
+  }
+
+  private CompletableFuture<Move> measure() {
+    return Timers.repeatUntilDone(() ->
+            steps.survey(proposed.getSource(), 0, slots, cursor).thenCompose(this::onSurveyResult))
+        .thenApply(_ ->
+            proposed.toBuilder()
+                .clearSlots()
+                .addAllSlots(slots)
+                .setKeys(keys + currentSlot.getKeys())
+                .setBytes(bytes + currentSlot.getBytes())
+                .build());
+  }
+
+  private CompletableFuture<Boolean> onSurveyResult(MoveResult result) {
+    long maxBytes = context.rateEstimator().maxBytes(context.throttle().isUnderLoad(proposed));
+    for (SlotSize size : steps.requireOk(proposed.getSource(), result).getSizesList()) {
+      if (size.getSlot() != currentSlot.getSlot()) {
+        keys += currentSlot.getKeys();
+        bytes += currentSlot.getBytes();
+        currentSlot.clear().setSlot(size.getSlot());
+      }
+      currentSlot
+          .setKeys(currentSlot.getKeys() + size.getKeys())
+          .setBytes(currentSlot.getBytes() + size.getBytes());
+      if (bytes > 0 && bytes + currentSlot.getBytes() > maxBytes) {
+        slots = slots.subList(0, slots.indexOf(size.getSlot()));
+        currentSlot.clear();
+        return completedFuture(true);
+      }
+    }
+    cursor = result.getNext();
+    if (cursor.isEmpty() || ++surveySteps == MAX_SURVEY_STEPS) {
+      return completedFuture(true);
+    }
+    return context.throttle().awaitBudget(proposed).thenApply(_ -> false);
+  }
+}

@@ -1,0 +1,97 @@
+package dev.flotilla.control.move;
+
+import dev.flotilla.proto.control.v1.Move;
+import dev.flotilla.proto.control.v1.Pace;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+
+/**
+ * Estimates the throughput of moves (slot migrations) from their end-to-end durations, including
+ * throttling and cleanup. Under client load, the estimator also sizes each move to take a few
+ * seconds, so that an estimate of the remaining time is available early.
+ */
+final class MoveRateEstimator {
+  private static final long TARGET_DURATION_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+  /**
+   * The round trips added to a move's target duration. Even the smallest move has about twenty
+   * steps, whose latency must not dominate.
+   */
+  private static final int MOVE_ROUND_TRIPS = 80;
+
+  /**
+   * The minimum time that the samples must span. The first moves are small, so their fixed costs
+   * would distort an earlier estimate.
+   */
+  private static final long MIN_SPAN_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+  /** The sliding window of the estimate, which lets it follow changes in load and throttling. */
+  private static final long WINDOW_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+  private static final int MAX_SAMPLES = 1_024;
+
+  /** The cumulative number of slots that had been moved at a point in time. */
+  private record Sample(long nanos, long slots) {}
+
+  private final MoveSettings settings;
+  private final LongSupplier nanoTime;
+  private final LongSupplier wallMillis;
+  private final Deque<Sample> samples = new ArrayDeque<>();
+  private long bytesUnderLoad;
+
+  MoveRateEstimator(MoveSettings settings, LongSupplier nanoTime, LongSupplier wallMillis) {
+    this.settings = settings;
+    this.nanoTime = nanoTime;
+    this.wallMillis = wallMillis;
+  }
+
+  /** Discards the measurements. Called when no slots are left to move. */
+  void reset() {
+    samples.clear();
+    bytesUnderLoad = 0;
+  }
+
+  /** Returns the maximum size of the next move. */
+  long maxBytes(boolean underLoad) {
+    return underLoad
+        ? Math.min(Math.max(bytesUnderLoad, settings.firstBytes()), settings.maxBytes())
+        : settings.maxBytes();
+  }
+
+  /** Records a move that this process ran from start to finish. */
+  void recordMove(Move move, long startNanos, boolean underLoad, long roundTripNanos) {
+    long now = nanoTime.getAsLong();
+    if (underLoad) {
+      long targetNanos = TARGET_DURATION_NANOS + MOVE_ROUND_TRIPS * roundTripNanos;
+      bytesUnderLoad =
+          (long) ((double) move.getBytes() * targetNanos / Math.max(1, now - startNanos));
+    }
+    if (!samples.isEmpty() && startNanos - samples.getLast().nanos() >= WINDOW_NANOS) {
+      samples.clear(); // An outage does not predict the rate of later moves.
+    }
+    if (samples.isEmpty()) {
+      samples.add(new Sample(startNanos, 0));
+    }
+    samples.add(new Sample(now, samples.getLast().slots() + move.getSlotsCount()));
+    Sample first = samples.removeFirst();
+    while (samples.size() >= MAX_SAMPLES || now - samples.getFirst().nanos() >= WINDOW_NANOS) {
+      first = samples.removeFirst();
+    }
+    samples.addFirst(first);
+  }
+
+  Optional<Pace> estimate() {
+    long nanos = samples.isEmpty() ? 0 : samples.getLast().nanos() - samples.getFirst().nanos();
+    return nanos < MIN_SPAN_NANOS
+        ? Optional.empty()
+        : Optional.of(
+            Pace.newBuilder()
+                .setSlots(samples.getLast().slots() - samples.getFirst().slots())
+                .setMillis(TimeUnit.NANOSECONDS.toMillis(nanos))
+                .setMeasuredAtMillis(wallMillis.getAsLong())
+                .build());
+  }
+}

@@ -1,0 +1,88 @@
+package dev.flotilla.control.planner;
+
+import dev.flotilla.control.NodeReports;
+import dev.flotilla.control.health.HealthView;
+import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.proto.admin.v1.NodeStatus;
+import dev.flotilla.proto.control.v1.GroupSpec;
+import dev.flotilla.proto.control.v1.NodeSpec;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Selects nodes for new replicas on behalf of administrative commands, using the same rules as
+ * automatic placement.
+ */
+public final class NodeSelector {
+  /** The disk space that must remain free after a replica is placed. */
+  public static final long DISK_MARGIN_BYTES = SafetyLimits.DISK_MARGIN_BYTES;
+
+  private final Draft draft;
+  private final DestinationSelector targets;
+
+  public NodeSelector(ClusterState state, NodeReports reports) {
+    draft = new Draft(state, reports, HealthView.fromPoll(state, reports));
+    targets =
+        new DestinationSelector(
+            draft, new SafetyLimits(draft, PlacementSettings.of(state.placement()), 0));
+  }
+
+  public static boolean hasDiskSpace(NodeStatus node, long bytes) {
+    return !node.getDiskFull() && node.getDiskUsableBytes() - bytes >= DISK_MARGIN_BYTES;
+  }
+
+  /** Returns the ids of the nodes that can currently accept a replica. */
+  public List<Integer> available() {
+    return draft.nodes().stream()
+        .filter(
+            node -> node.reachable && node.acceptsReplicas() && draft.sites.isInAllowedSite(node))
+        .map(node -> node.id)
+        .toList();
+  }
+
+  /**
+   * Selects the best node for an additional replica of a group, and counts that replica in later
+   * selections. The caller must check with {@link SiteRule} that no site (data centre) holds a
+   * majority of the complete group.
+   *
+   * @param others the nodes of the group's other replicas
+   */
+  public Optional<NodeSpec> selectNext(Collection<Integer> others, long bytes) {
+    return selectReplacement(0, others, bytes);
+  }
+
+  /**
+   * Selects the best node for a replica that leaves the node {@code from}, without giving any site
+   * a majority of the voters. The replica is counted in later selections.
+   */
+  public Optional<NodeSpec> selectReplacement(int from, Collection<Integer> others, long bytes) {
+    Optional<DraftNode> best =
+        targets.selectForOperatorRequest(
+            members(from, others), List.of(), node(from).orElse(null), bytes);
+    best.ifPresent(node -> {
+      node.groups.add(new DraftGroup(GroupSpec.getDefaultInstance()));
+      node.incomingBytes += bytes;
+    });
+    return best.map(node -> node.spec);
+  }
+
+  /**
+   * Explains why {@link #selectReplacement} finds no node, if the reason is that every candidate
+   * would give its site a majority.
+   */
+  public Optional<String> explainSiteConflict(String group, int from, Collection<Integer> others) {
+    return node(from)
+        .flatMap(node -> targets.explainSiteConflict(group, members(from, others), node));
+  }
+
+  private List<DraftNode> members(int from, Collection<Integer> others) {
+    return draft.nodes().stream()
+        .filter(node -> node.id == from || others.contains(node.id))
+        .toList();
+  }
+
+  private Optional<DraftNode> node(int id) {
+    return draft.nodes().stream().filter(node -> node.id == id).findFirst();
+  }
+}

@@ -1,0 +1,131 @@
+package dev.flotilla.control.state;
+
+import com.google.protobuf.MessageLite;
+import dev.flotilla.client.meta.MetaCopy;
+import dev.flotilla.client.meta.MetaTransaction;
+import dev.flotilla.client.routing.Layout;
+import dev.flotilla.control.ring.Ring;
+import dev.flotilla.control.ring.RingGroup;
+import dev.flotilla.proto.client.v1.ClusterLayout;
+import dev.flotilla.proto.client.v1.ClusterLevel;
+import dev.flotilla.proto.client.v1.GroupKind;
+import dev.flotilla.proto.client.v1.GroupLayout;
+import dev.flotilla.proto.control.v1.GroupSpec;
+import dev.flotilla.proto.control.v1.GroupState;
+import dev.flotilla.proto.control.v1.NodeSpec;
+import dev.flotilla.proto.control.v1.NodeState;
+import dev.flotilla.proto.kv.v1.Settings;
+import dev.flotilla.proto.level.Levels;
+import java.util.Collection;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * The initial cluster state, which is derived from the configuration file and written to the
+ * metadata group at bootstrap.
+ *
+ * @param layout the groups, their members and the slot assignment
+ * @param ring the groups that store sharded keys, with their weights on the consistent-hash ring
+ * @param nodes the configured nodes. Each adds the id of its data directory later, when it
+ *     registers
+ */
+public record InitialClusterState(
+    Layout layout, List<RingGroup> ring, Settings settings, List<NodeSpec> nodes) {
+  private static final ClusterLevel LEVEL =
+      ClusterLevel.newBuilder().setLevel(Levels.NEWEST).build();
+
+  /**
+   * Returns the transaction that writes the state of a new cluster, unless a state already exists.
+   */
+  public MetaTransaction bootstrapTransaction() {
+    MetaTransaction transaction = new MetaTransaction().ifRevision(StateKeys.SLOTS, 0);
+    records().forEach((key, record) -> transaction.put(key, record.toByteString()));
+    return transaction;
+  }
+
+  /** Returns the state that {@link #bootstrapTransaction} writes, at revision 1. */
+  public ClusterState state() {
+    SortedMap<String, MetaCopy.Entry> entries = new TreeMap<>();
+    records()
+        .forEach((key, record) -> entries.put(key, new MetaCopy.Entry(record.toByteString(), 1)));
+    return ClusterState.of(new MetaCopy(1, entries)).orElseThrow();
+  }
+
+  private SortedMap<String, MessageLite> records() {
+    ClusterLayout all = layout.toProto();
+    SortedMap<String, MessageLite> records = desiredState(all.getGroupsList());
+    records.put(StateKeys.SLOTS, all.toBuilder().clearGroups().clearLevel().build());
+    all.getGroupsList().forEach(group -> records.put(StateKeys.GROUPS + group.getId(), group));
+    return records;
+  }
+
+  /**
+   * Returns the change that raises a cluster to the newest feature level (the cluster-wide version
+   * that enables new formats). The configuration is used only for a cluster at level 2, which
+   * stores nothing but a slot table and memberships.
+   *
+   * @throws IllegalArgumentException if the configured weights do not produce the stored slot
+   *     table, which would cause an unrequested migration
+   */
+  public StateChange upgrade(ClusterState old) {
+    if (old.level() >= Levels.V0_2) {
+      return new StateChange(old)
+          .put(LEVEL.toBuilder().setMovesAllowed(old.movesAllowed()).build());
+    }
+    if (!Ring.table(ring, 1).owners().equals(old.slots().owners())) {
+      throw new IllegalArgumentException(
+          "the groups and weights of the cluster file are not those that the cluster was founded"
+              + " with");
+    }
+    StateChange change = new StateChange(old);
+    // At level 2, an etcd-compatible group that was added to the file later runs without a metadata
+    // record. Add one, so that the group is kept.
+    SortedMap<Integer, GroupLayout> groups = new TreeMap<>(old.groups());
+    for (GroupLayout group : layout.toProto().getGroupsList()) {
+      if (groups.putIfAbsent(group.getId(), group) == null) {
+        change.put(group);
+      }
+    }
+    desiredState(groups.values())
+        .forEach((key, record) -> {
+          if (key.equals(StateKeys.LEVEL) || old.revisionOf(key) == 0) {
+            change.put(key, record);
+          }
+        });
+    return change;
+  }
+
+  private SortedMap<String, MessageLite> desiredState(Collection<GroupLayout> groups) {
+    SortedMap<String, MessageLite> records = new TreeMap<>();
+    records.put(StateKeys.LEVEL, LEVEL);
+    records.put(StateKeys.SETTINGS, settings);
+    for (GroupLayout group : groups) {
+      records.put(StateKeys.SPECS + group.getId(), spec(group));
+    }
+    for (NodeSpec node : nodes) {
+      records.put(
+          StateKeys.NODES + node.getId(),
+          node.toBuilder().setState(NodeState.NODE_STATE_ACTIVE).build());
+    }
+    return records;
+  }
+
+  private GroupSpec spec(GroupLayout group) {
+    int weight =
+        ring.stream()
+            .filter(ringGroup -> ringGroup.id() == group.getId())
+            .mapToInt(RingGroup::weight)
+            .sum();
+    return GroupSpec.newBuilder()
+        .setId(group.getId())
+        .setName(group.getName())
+        .setKind(
+            group.getKind() == GroupKind.GROUP_KIND_MVCC
+                ? GroupKind.GROUP_KIND_MVCC
+                : GroupKind.GROUP_KIND_KV)
+        .setWeight(weight)
+        .setState(GroupState.GROUP_STATE_ACTIVE)
+        .build();
+  }
+}

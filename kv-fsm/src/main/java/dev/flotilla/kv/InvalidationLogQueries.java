@@ -1,0 +1,138 @@
+package dev.flotilla.kv;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.kv.record.DataRecord;
+import dev.flotilla.kv.record.KeyCodec;
+import dev.flotilla.kv.record.KeyLock;
+import dev.flotilla.kv.record.RecordStore;
+import dev.flotilla.kv.state.Messages;
+import dev.flotilla.proto.kv.v1.JournalPage;
+import dev.flotilla.proto.kv.v1.JournalRecord;
+import dev.flotilla.proto.kv.v1.ReadJournal;
+import dev.flotilla.proto.kv.v1.SlotLock;
+import dev.flotilla.slot.Slots;
+import java.util.Optional;
+
+/**
+ * Serves the leader's side of a roll call, the ReadIndex-style quorum check with which a balancer
+ * validates its cache. A response contains the changed keys from the invalidation log (the
+ * "journal" on the wire), and the records that the balancer has requested for its cache.
+ */
+final class InvalidationLogQueries {
+  /** The largest cacheable value. A larger one would evict many others from a balancer's cache. */
+  private static final int MAX_VALUE_BYTES = 16 << 10;
+
+  private static final int MAX_RECORDS = 4_096;
+  private static final int MAX_PAGE_VALUE_BYTES = 1 << 20;
+  private static final byte[] INVALID = {};
+  private static final JournalRecord UNAVAILABLE =
+      placeholder(JournalRecord.State.STATE_UNAVAILABLE);
+  private static final JournalRecord ABSENT = placeholder(JournalRecord.State.STATE_ABSENT);
+  private static final JournalRecord TOO_LARGE = placeholder(JournalRecord.State.STATE_TOO_LARGE);
+
+  /** The maximum size of a request that lists no keys. */
+  private static final int MAX_CURSOR_BYTES = 80;
+
+  private final KvState state;
+  private final RecordStore records;
+
+  InvalidationLogQueries(KvState state, RecordStore records) {
+    this.state = state;
+    this.records = records;
+  }
+
+  private static JournalRecord placeholder(JournalRecord.State reason) {
+    return JournalRecord.newBuilder().setState(reason).build();
+  }
+
+  /**
+   * Serves the request if that is possible without reading records, or returns empty. May be called
+   * from any thread.
+   */
+  Optional<byte[]> tryServe(byte[] bytes, long minIndex) {
+    ReadJournal request =
+        bytes.length > MAX_CURSOR_BYTES ? null : Messages.parse(ReadJournal.parser(), bytes);
+    JournalPage.Builder page =
+        request == null || request.getKeysCount() > 0 || request.getServedHashesCount() > 0
+            ? null
+            : state.invalidationLog().tryRead(request, minIndex);
+    if (request == null || page == null) {
+      return Optional.empty();
+    }
+    countCacheHits(request);
+    return Optional.of(encode(page));
+  }
+
+  byte[] serve(byte[] bytes) {
+    ReadJournal request = Messages.parse(ReadJournal.parser(), bytes);
+    if (request == null) {
+      return INVALID;
+    }
+    countCacheHits(request);
+    JournalPage.Builder page = state.invalidationLog().read(request, state.applied().index());
+    for (int i = 0; i < request.getServedHashesCount(); i++) {
+      state.quotas().recordCachedRead(request.getServedHashes(i));
+    }
+    int valueBytes = 0;
+    for (ByteString key : request.getKeysList()) {
+      if (page.getRecordsCount() == MAX_RECORDS || valueBytes >= MAX_PAGE_VALUE_BYTES) {
+        break;
+      }
+      JournalRecord record = read(key);
+      valueBytes += record.getValue().size();
+      page.addRecords(record);
+    }
+    return encode(page);
+  }
+
+  /**
+   * Adds the reads that the balancer's cache has served to the load statistics. Fetching a record
+   * into the cache is not counted separately.
+   */
+  private void countCacheHits(ReadJournal request) {
+    if (request.getServedKeys() > 0) {
+      state.countCachedReads(request.getServedKeys(), request.getServedSlotsList());
+    }
+  }
+
+  private byte[] encode(JournalPage.Builder page) {
+    // The flags tell the balancer whether keys are reserved for a transaction ("claims"), and
+    // whether to report cache hits ("uses") for LRU eviction.
+    return page.setHasClaims(!state.reservations().isEmpty())
+        .setWantsUses(state.quotas().tracksReads())
+        .build()
+        .toByteArray();
+  }
+
+  /**
+   * Reads a key's record. Expiry is judged only by the log entries' timestamps, because a majority
+   * has seen that time.
+   */
+  private JournalRecord read(ByteString key) {
+    int slot = Slots.of(key);
+    if (key.isEmpty() || !state.serves(slot)) {
+      return UNAVAILABLE;
+    }
+    KeyLock lock = state.locks().findLock(slot, key);
+    if (lock != null && lock.blocksRead(SlotLock.getDefaultInstance(), state.clockMillis())) {
+      return UNAVAILABLE;
+    }
+    DataRecord record = records.data(KeyCodec.data(slot, key));
+    if (record == null || !record.isLive(state.clockMillis())) {
+      return ABSENT;
+    }
+    state.quotas().recordRead(key, record);
+    if (record.valueBytes() > MAX_VALUE_BYTES) {
+      return TOO_LARGE;
+    }
+    return JournalRecord.newBuilder()
+        .setState(JournalRecord.State.STATE_PRESENT)
+        .setValue(record.value())
+        .setType(record.type())
+        .setRevision(record.revision())
+        .setChangeRevision(record.changeRevision())
+        .setExpiresAtMillis(record.expiresAtMillis())
+        .setHasParts(record.parts() != null)
+        .build();
+  }
+}

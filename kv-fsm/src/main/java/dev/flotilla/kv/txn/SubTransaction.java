@@ -1,0 +1,446 @@
+package dev.flotilla.kv.txn;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.kv.operation.Evaluation;
+import dev.flotilla.kv.operation.KeyOperation;
+import dev.flotilla.kv.operation.KeyOperations;
+import dev.flotilla.kv.operation.KeyReads;
+import dev.flotilla.kv.operation.KeyState;
+import dev.flotilla.kv.operation.KeyWrite;
+import dev.flotilla.kv.record.DataRecord;
+import dev.flotilla.kv.record.DataRecord.PartsId;
+import dev.flotilla.kv.record.KeyCodec;
+import dev.flotilla.kv.record.KeyLock;
+import dev.flotilla.kv.record.LockRecord;
+import dev.flotilla.kv.record.PendingWrite;
+import dev.flotilla.kv.record.RecordStore;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.kv.v1.Deletes;
+import dev.flotilla.proto.kv.v1.Keep;
+import dev.flotilla.proto.kv.v1.Part;
+import dev.flotilla.proto.kv.v1.PartEdit;
+import dev.flotilla.proto.kv.v1.QuotaRule;
+import dev.flotilla.proto.kv.v1.Status;
+import dev.flotilla.proto.operation.CommandOperation;
+import dev.flotilla.proto.operation.TxnLimits;
+import dev.flotilla.slot.Slots;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Evaluates a subtransaction: the operations of a transaction that belong to one group, called
+ * {@link Part} on the wire. Writes are buffered until the caller stores them or turns them into the
+ * locks of a two-phase commit. The <i>parts of a key</i> are unrelated to that wire name: they are
+ * the key's sub-records, such as the pages of a collection.
+ */
+public final class SubTransaction {
+  /**
+   * The size limit of cached records. Further records are reread on demand, so that large values do
+   * not accumulate in memory.
+   */
+  private static final int MAX_CACHED_BYTES = TxnLimits.MAX_BYTES;
+
+  private final TxnGroup group;
+  private final RecordStore records;
+  private final Part part;
+  private final Keep keep;
+  private final long nowMillis;
+  private final int maxBytes;
+  private final Map<ByteString, Key> keys = new LinkedHashMap<>();
+
+  /** The key of each operation. */
+  private final List<Key> operationKeys = new ArrayList<>();
+
+  private long cachedBytes;
+  private long rewrittenBytes;
+  private boolean inLargeTransaction;
+
+  private final class Key {
+    final ByteString name;
+    final int slot;
+    final byte[] recordKey;
+    final int ordinal = keys.size();
+    PendingWrite write = PendingWrite.NONE;
+
+    /** The most recent note (an opaque payload for watchers) among the writes to this key. */
+    ByteString note = ByteString.EMPTY;
+
+    private @Nullable EditedParts parts;
+    private boolean isCached;
+    private @Nullable DataRecord cached;
+
+    Key(ByteString name) {
+      this.name = name;
+      slot = Slots.of(name);
+      recordKey = KeyCodec.data(slot, name);
+    }
+
+    @Nullable DataRecord stored() {
+      if (isCached) {
+        return cached;
+      }
+      DataRecord record = records.data(recordKey);
+      int bytes = record == null ? 0 : record.valueBytes();
+      if (cachedBytes + bytes <= MAX_CACHED_BYTES) {
+        cachedBytes += bytes;
+        cached = record;
+        isCached = true;
+      }
+      return record;
+    }
+
+    /** Returns the key's state as the next operation sees it, including buffered writes. */
+    KeyState state() {
+      long revision = group.revision(slot) + 1;
+      return new KeyState(write.applyTo(stored(), revision), revision, clockMillis());
+    }
+
+    /**
+     * Returns the time at which the key is evaluated. A key does not expire for a large
+     * (multi-step) transaction that has locked it with an intent.
+     */
+    long clockMillis() {
+      DataRecord record = inLargeTransaction ? stored() : null;
+      return record != null
+              && !record.isLive(nowMillis)
+              && records.intents().suspendsExpiry(slot, name)
+          ? record.expiresAtMillis() - 1
+          : nowMillis;
+    }
+
+    /**
+     * Returns the transaction's view of the key's parts.
+     *
+     * @param id the id of the key's current parts
+     */
+    EditedParts parts(PartsId id) {
+      if (parts == null) {
+        parts = new EditedParts(records.parts(), slot, id, TxnLimits.maxPartBytes(maxBytes));
+      }
+      return parts;
+    }
+
+    /** Buffers a write. Returns an error message if the write is invalid, and null otherwise. */
+    @Nullable String add(KeyWrite next, List<PartEdit> edits) {
+      DataRecord record = next.record();
+      if (record == null || record.parts() == null) {
+        parts = null;
+      }
+      if (record == null) {
+        write = PendingWrite.REMOVAL;
+        return null;
+      }
+      if (record.parts() == null && !edits.isEmpty()) {
+        record = record.withParts(new PartsId(record.changeRevision(), ordinal));
+      }
+      if (!next.notifiesWatchers()) {
+        rewrittenBytes += record.valueBytes();
+      }
+      for (int i = 0; i < edits.size() && rewrittenBytes <= TxnLimits.MAX_REWRITTEN_BYTES; i++) {
+        EditedParts edited = parts(Objects.requireNonNull(record.parts()));
+        String problem = edited.add(edits.get(i), bytes -> rewrittenBytes += bytes);
+        if (problem != null) {
+          return problem;
+        }
+      }
+      write =
+          next.notifiesWatchers() || write instanceof PendingWrite.Value
+              ? new PendingWrite.Value(record, parts == null ? List.of() : parts.edits())
+              : new PendingWrite.Expiry(record.keyExpiryMillis());
+      return rewrittenBytes > TxnLimits.MAX_REWRITTEN_BYTES
+          ? TxnLimits.REWRITE_LIMIT_MESSAGE
+          : null;
+    }
+  }
+
+  /**
+   * Creates the subtransaction for a command.
+   *
+   * @param part the operations, which {@link StepChecks} must have validated
+   * @param keep how much of the response the client's session stores for retries
+   */
+  public SubTransaction(TxnGroup group, RecordStore records, Part part, Keep keep, long nowMillis) {
+    this(group, records, part, keep, nowMillis, StepChecks.maxBytes(part));
+  }
+
+  /**
+   * Creates a subtransaction with an explicit size limit. Queries may choose the limit, because
+   * other replicas need not agree on their results.
+   */
+  SubTransaction(
+      TxnGroup group, RecordStore records, Part part, Keep keep, long nowMillis, int maxBytes) {
+    this.maxBytes = maxBytes;
+    this.group = group;
+    this.records = records;
+    this.part = part;
+    this.keep = keep;
+    this.nowMillis = nowMillis;
+  }
+
+  public SubTransaction setLargeTransaction(boolean isLarge) {
+    inLargeTransaction = isLarge;
+    return this;
+  }
+
+  /**
+   * Validates the operations and collects their keys. Must be called first. Returns an error result
+   * if an operation is invalid or its slot is not served, and null otherwise.
+   */
+  public @Nullable CommandResult validate() {
+    for (int i = 0; i < part.getOpsCount(); i++) {
+      Command command = part.getOps(i);
+      String problem = StepChecks.validate(command, keep);
+      problem = problem != null ? problem : group.validate(command);
+      if (problem != null) {
+        return failure(i, StepChecks.invalid(problem));
+      }
+      operationKeys.add(keys.computeIfAbsent(CommandOperation.of(command).key(command), Key::new));
+    }
+    for (Key key : keys.values()) {
+      group.countRequest(key.slot);
+      if (!group.serves(key.slot)) {
+        return group.notServedResult(key.slot);
+      }
+    }
+    return null;
+  }
+
+  /**
+   * Returns a rejection that names the oldest transaction (the one with the lowest ballot) holding
+   * a conflicting lock, or null if there is no conflict. Under wait-die, a coordinator may keep its
+   * locks while waiting only if it is older than all conflicting transactions.
+   */
+  @Nullable CommandResult checkLockConflicts(Predicate<KeyLock> blocks) {
+    KeyLock oldest = null;
+    for (Key key : keys.values()) {
+      KeyLock lock = records.locks().findLock(key.slot, key.name);
+      if (lock != null
+          && blocks.test(lock)
+          && (oldest == null || lock.attempt().getBallot() < oldest.attempt().getBallot())) {
+        oldest = lock;
+      }
+    }
+    return oldest == null
+        ? null
+        : CommandResult.newBuilder()
+            .setStatus(Status.STATUS_SLOT_MOVING)
+            .setLocked(oldest.toProto())
+            .build();
+  }
+
+  /** Runs the operations in order. Returns their results, or the first failure. */
+  public CommandResult evaluate() {
+    return evaluate(false);
+  }
+
+  /**
+   * Runs the operations in order.
+   *
+   * @param allowsPartial whether to omit values instead of failing when the response reaches its
+   *     size limit
+   */
+  CommandResult evaluate(boolean allowsPartial) {
+    CommandResult.Builder all = CommandResult.newBuilder().setStatus(Status.STATUS_OK);
+    int maxValueBytes = keep == Keep.KEEP_RESULTS ? TxnLimits.MAX_KEPT_VALUE_BYTES : maxBytes;
+    if (part.getMaxValueBytes() > 0) {
+      maxValueBytes = Math.min(maxValueBytes, part.getMaxValueBytes());
+    }
+    ResultSizeLimiter budget = new ResultSizeLimiter(maxValueBytes, allowsPartial);
+    for (int i = 0; i < operationKeys.size(); i++) {
+      Command command = part.getOps(i);
+      if (budget.isFull() && command.hasRead()) {
+        all.addResults(ResultSizeLimiter.OMITTED);
+        continue;
+      }
+      Key key = operationKeys.get(i);
+      KeyState state = key.state();
+      CommandResult result = evaluate(command, key, state);
+      if (result.getStatus() != Status.STATUS_OK && result.getStatus() != Status.STATUS_NOT_FOUND) {
+        return failure(i, result);
+      }
+      PartsId id = state.stored() == null ? null : state.stored().parts();
+      all.addResults(
+          budget.add(
+              result,
+              command.getRead().getPartsList(),
+              number -> id == null ? null : key.parts(id).get(number)));
+      if (budget.isExceeded()) {
+        return tooLarge(StepChecks.position(part, i), budget.bytes());
+      }
+    }
+    CommandResult refusal = group.quotas().isAnyFull() ? checkQuotas(all) : null;
+    return refusal == null ? all.build() : failure(refusal.getFailedOp(), refusal);
+  }
+
+  /**
+   * Returns the rejection by a full storage quota, or null. Growth that can only be checked for the
+   * whole transaction is attached to the results, for the commit step.
+   */
+  private @Nullable CommandResult checkQuotas(CommandResult.Builder results) {
+    SubTransactionGrowth growth = new SubTransactionGrowth(keep == Keep.KEEP_RESULTS);
+    BitSet checked = new BitSet();
+    for (int i = 0; i < operationKeys.size(); i++) {
+      Command command = part.getOps(i);
+      Key key = operationKeys.get(i);
+      QuotaRule rule =
+          CommandOperation.of(command).isSingleKey()
+              ? group.quotas().fullQuotaFor(command, key.recordKey)
+              : null;
+      if (rule != null && !checked.get(key.ordinal)) {
+        checked.set(key.ordinal);
+        growth.add(i, rule, key.recordKey, liveBefore(key), key.write);
+      }
+    }
+    growth.attachReports(results);
+    return removesKey() ? null : growth.refusal();
+  }
+
+  /**
+   * Returns whether the evaluated transaction counts as removing a key, which allows it despite a
+   * full quota.
+   */
+  boolean removesKey() {
+    if (part.getDeletes() != Deletes.DELETES_HERE) {
+      return part.getDeletes() == Deletes.DELETES_ELSEWHERE;
+    }
+    for (int i = 0; i < operationKeys.size(); i++) {
+      Command command = part.getOps(i);
+      Key key = operationKeys.get(i);
+      if (CommandOperation.of(command).isSingleKey()
+          && !command.getPassesQuota()
+          && key.write instanceof PendingWrite.Removal
+          && liveBefore(key) != null) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private @Nullable DataRecord liveBefore(Key key) {
+    return new KeyState(key.stored(), 0, key.clockMillis()).live();
+  }
+
+  private static CommandResult evaluate(Command command, Key key, KeyState state) {
+    KeyOperation operation = KeyOperations.of(command);
+    if (operation == null) {
+      return KeyReads.evaluate(command, state);
+    }
+    Evaluation evaluation = operation.evaluate(command, state);
+    KeyWrite write = evaluation.write();
+    key.note = command.getNote().isEmpty() ? key.note : command.getNote();
+    String problem = write == null ? null : key.add(write, command.getPut().getEditsList());
+    return problem == null ? evaluation.result().toProto() : StepChecks.invalid(problem);
+  }
+
+  private CommandResult failure(int index, CommandResult result) {
+    return result.toBuilder().setFailedOp(StepChecks.position(part, index)).build();
+  }
+
+  static CommandResult tooLarge(int position, long valueBytes) {
+    return CommandResult.newBuilder()
+        .setStatus(Status.STATUS_VALUE_TOO_LARGE)
+        .setFailedOp(position)
+        .setNumber(valueBytes)
+        .build();
+  }
+
+  /** Returns a version for each operation's key, which changes whenever the key changes. */
+  List<Long> keyVersions() {
+    List<Long> keyVersions = new ArrayList<>(operationKeys.size());
+    for (Key key : operationKeys) {
+      DataRecord record = key.state().live();
+      // An absent key may have been created and deleted in between, which only its slot's revision
+      // reveals.
+      keyVersions.add(
+          record == null ? group.revision(key.slot) << 1 : record.changeRevision() << 1 | 1);
+    }
+    return keyVersions;
+  }
+
+  /** Records an access to each existing key, for LRU eviction. */
+  void recordReads() {
+    if (group.quotas().tracksReads()) {
+      for (Key key : keys.values()) {
+        DataRecord record = key.stored();
+        if (record != null) {
+          group.quotas().recordRead(key.name, record);
+        }
+      }
+    }
+  }
+
+  int keyCount() {
+    return keys.size();
+  }
+
+  long keyBytes() {
+    return keys.keySet().stream().mapToLong(ByteString::size).sum();
+  }
+
+  /** Returns a lock entry for every key that is read or written, grouped by slot. */
+  public Map<Integer, List<LockRecord.Entry>> locks() {
+    Map<Integer, List<LockRecord.Entry>> bySlot = new TreeMap<>();
+    for (Key key : keys.values()) {
+      DataRecord stored = key.stored();
+      long expiresAtMillis = stored == null ? 0 : stored.expiresAtMillis();
+      bySlot
+          .computeIfAbsent(key.slot, _ -> new ArrayList<>())
+          .add(new LockRecord.Entry(key.name, expiresAtMillis, key.write, key.note));
+    }
+    return bySlot;
+  }
+
+  /** Stores the writes, and returns their slots. The caller must raise the revision of each. */
+  Set<Integer> store() {
+    Set<Integer> slots = new TreeSet<>();
+    for (Key key : keys.values()) {
+      if (!(key.write instanceof PendingWrite.None)) {
+        KeyState before = new KeyState(key.stored(), group.revision(key.slot) + 1, nowMillis);
+        store(group, records, key.recordKey, before, key.write, key.note);
+        slots.add(key.slot);
+      } else if (!key.note.isEmpty()) {
+        group.withNote(key.recordKey, key.note, () -> {});
+      }
+    }
+    return slots;
+  }
+
+  /** Stores a transaction's effect on one key, with one revision and at most one watch event. */
+  static void store(
+      TxnGroup group,
+      RecordStore records,
+      byte[] recordKey,
+      KeyState before,
+      PendingWrite write,
+      ByteString note) {
+    if (note.isEmpty()) {
+      store(group, records, recordKey, before, write);
+    } else {
+      group.withNote(recordKey, note, () -> store(group, records, recordKey, before, write));
+    }
+  }
+
+  private static void store(
+      TxnGroup group, RecordStore records, byte[] recordKey, KeyState before, PendingWrite write) {
+    DataRecord after = write.applyTo(before.stored(), before.nextRevision());
+    // A key that the transaction created and then deleted was never visible, and needs no event.
+    boolean isEvent = after == null ? before.live() != null : write instanceof PendingWrite.Value;
+    if (after != null || before.stored() != null) {
+      group.store(recordKey, before, new KeyWrite(after, before.nextRevision(), isEvent));
+    }
+    if (write instanceof PendingWrite.Value(DataRecord record, List<PartEdit> edits)
+        && record.parts() != null) {
+      records.parts().edit(KeyCodec.slotOf(recordKey), record.parts(), edits);
+    }
+  }
+}

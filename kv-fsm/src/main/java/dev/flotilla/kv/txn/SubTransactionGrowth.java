@@ -1,0 +1,121 @@
+package dev.flotilla.kv.txn;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.kv.quota.QuotaLedger;
+import dev.flotilla.kv.record.DataRecord;
+import dev.flotilla.kv.record.KeyCodec;
+import dev.flotilla.kv.record.PendingWrite;
+import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.kv.v1.PartEdit;
+import dev.flotilla.proto.kv.v1.QuotaGrowth;
+import dev.flotilla.proto.kv.v1.QuotaRule;
+import dev.flotilla.proto.operation.QuotaLimits;
+import dev.flotilla.proto.operation.QuotaRules;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sums the bytes that a subtransaction (a transaction's operations in one group) adds under storage
+ * quotas that are full. From feature level 7 (the cluster-wide format version) on, if the
+ * transaction's results are kept in the client's session, each subtransaction only reports its
+ * growth, and {@link TxnQuotaCheck} checks the total. Any other subtransaction is checked in
+ * isolation.
+ */
+final class SubTransactionGrowth {
+  /** The growth under one quota, and the index of the operation whose result carries it. */
+  private record Report(int op, QuotaGrowth growth) {
+    /**
+     * Combines two reports. Prefers an operation that adds bytes, because a rejection names the
+     * report's operation.
+     */
+    Report plus(Report next) {
+      return new Report(
+          QuotaRules.addsBytes(growth) ? op : next.op, QuotaRules.sum(growth, next.growth));
+    }
+  }
+
+  private final boolean keepsResults;
+  private final Map<ByteString, Report> reports = new LinkedHashMap<>();
+
+  /**
+   * The first operation that adds bytes under each full quota, by quota prefix, in operation order.
+   */
+  private final Map<ByteString, Integer> firstGrowing = new LinkedHashMap<>();
+
+  private final Map<ByteString, Long> addedBytes = new HashMap<>();
+
+  SubTransactionGrowth(boolean keepsResults) {
+    this.keepsResults = keepsResults;
+  }
+
+  /**
+   * Adds the effect of a write on one key.
+   *
+   * @param op the index of an operation that writes the key
+   * @param before the key's old record, or null if the key is absent or has expired
+   */
+  void add(
+      int op, QuotaRule rule, byte[] recordKey, @Nullable DataRecord before, PendingWrite write) {
+    ByteString prefix = rule.getPrefix();
+    boolean supportsGrowthReports = rule.getExactSizes() || rule.getRecounts();
+    if (keepsResults && supportsGrowthReports) {
+      reports.merge(prefix, new Report(op, growthOf(rule, recordKey, before, write)), Report::plus);
+      return;
+    }
+    if (!(write instanceof PendingWrite.Value(var after, var edits))) {
+      return;
+    }
+    // The effect of page edits on a collection's size is unknown without parsing its root, so
+    // assume growth.
+    long added =
+        edits.stream().allMatch(PartEdit::getDelete)
+            ? QuotaLedger.addedBytes(recordKey, before, after)
+            : Integer.MAX_VALUE;
+    addedBytes.merge(prefix, added, Long::sum);
+    if (added > 0) {
+      firstGrowing.putIfAbsent(prefix, op);
+    }
+  }
+
+  private static QuotaGrowth growthOf(
+      QuotaRule rule, byte[] recordKey, @Nullable DataRecord before, PendingWrite write) {
+    DataRecord after =
+        switch (write) {
+          case PendingWrite.Value value -> value.record();
+          case PendingWrite.Removal _ -> null;
+          case PendingWrite.None _, PendingWrite.Expiry _ -> before;
+        };
+    long keys = (after == null ? 0 : 1) - (before == null ? 0 : 1);
+    return QuotaGrowth.newBuilder()
+        .setPrefix(rule.getPrefix())
+        .setOverfull(rule.getOverfull())
+        .setKeys(keys)
+        .setNameBytes(keys * KeyCodec.userKeyBytes(recordKey))
+        .setContentBytes(
+            (after == null ? 0 : after.contentBytes())
+                - (before == null ? 0 : before.contentBytes()))
+        .build();
+  }
+
+  /** Attaches the growth to the results of the subtransaction's operations. */
+  void attachReports(CommandResult.Builder results) {
+    reports
+        .values()
+        .forEach(report -> results.getResultsBuilder(report.op).setQuotaGrowth(report.growth));
+  }
+
+  /**
+   * Returns the quota rejection, with the operation's index in the subtransaction, or null if the
+   * writes are allowed.
+   */
+  @Nullable CommandResult refusal() {
+    return firstGrowing.entrySet().stream()
+        .filter(quota -> addedBytes.getOrDefault(quota.getKey(), 0L) > 0)
+        .findFirst()
+        .map(quota ->
+            QuotaLimits.refusal(quota.getKey()).toBuilder().setFailedOp(quota.getValue()).build())
+        .orElse(null);
+  }
+}

@@ -1,0 +1,109 @@
+package dev.flotilla.mvcc;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.kv.state.RecordReader;
+import dev.flotilla.kv.state.RecordWriter;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+
+/**
+ * Tracks the values of the MVCC store that are logically deleted but have not yet been moved to the
+ * history. Moving all values of a large delete in one log entry would stall the group for seconds,
+ * and might not fit into memory.
+ *
+ * <p>Such a value stays in the key's current record, which readers must ignore, and its past
+ * (history) record is an empty placeholder. Each log entry moves some of the values.
+ */
+final class DeferredDeletes {
+  private static final int FORMAT = 1;
+  private static final byte[] EMPTY = new byte[0];
+  private static final byte[] FIRST = MvccKeys.deferred(ByteString.EMPTY);
+  private static final int STEP_BYTES = 2 << 20;
+
+  private final MvccState state;
+
+  /**
+   * False only if there are no deferred deletes, which saves a lookup for each key that is read.
+   */
+  private boolean mayExist;
+
+  DeferredDeletes(MvccState state) {
+    this.state = state;
+  }
+
+  /** Checks whether deferred deletes exist. Must be called after loading the state. */
+  void load() {
+    mayExist = !firstKeys(1).isEmpty();
+  }
+
+  boolean mayExist() {
+    return mayExist;
+  }
+
+  /**
+   * Marks the key as deleted by the change at the given revision and offset, and leaves its value
+   * in place.
+   */
+  void add(ByteString key, long revision, int offset) {
+    mayExist = true;
+    byte[] position =
+        new RecordWriter(16).writeByte(FORMAT).writeNumber(revision).writeNumber(offset).toArray();
+    state.replace(MvccKeys.deferred(key), null, position);
+    state.replace(MvccKeys.past(key, revision, offset), null, EMPTY);
+  }
+
+  /** Returns whether the key's current record holds a deleted value. */
+  boolean contains(ByteString key) {
+    return mayExist && state.get(MvccKeys.deferred(key)) != null;
+  }
+
+  /**
+   * Decodes a past record of the key, reading the value from the current record if the past record
+   * is a placeholder.
+   */
+  VersionedValue pastValue(ByteString key, byte[] record) {
+    return VersionedValue.parse(
+        record.length > 0 ? record : Objects.requireNonNull(state.get(MvccKeys.current(key))));
+  }
+
+  /**
+   * Moves the key's value to the history if its delete was deferred. Returns the number of bytes
+   * moved.
+   */
+  int finish(ByteString key) {
+    byte[] position = mayExist ? state.get(MvccKeys.deferred(key)) : null;
+    if (position == null) {
+      return 0;
+    }
+    RecordReader reader = new RecordReader(position, FORMAT);
+    byte[] current = MvccKeys.current(key);
+    byte[] value = Objects.requireNonNull(state.get(current));
+    state.replace(MvccKeys.past(key, reader.readNumber(), reader.readInt()), EMPTY, value);
+    state.replace(current, value, null);
+    state.replace(MvccKeys.deferred(key), position, null);
+    return value.length;
+  }
+
+  /** Moves the next batch of values to the history. */
+  void moveNextBatch() {
+    if (!mayExist) {
+      return;
+    }
+    int bytes = 0;
+    for (ByteString key : firstKeys(state.settings().cleanupBatchSize())) {
+      bytes += finish(key);
+      if (bytes >= STEP_BYTES) {
+        break;
+      }
+    }
+    load();
+  }
+
+  private List<ByteString> firstKeys(int limit) {
+    List<ByteString> keys = new ArrayList<>();
+    state.scanArea(
+        FIRST, (key, _) -> keys.add(MvccKeys.userKeyOfDeferred(key)) && keys.size() < limit);
+    return keys;
+  }
+}

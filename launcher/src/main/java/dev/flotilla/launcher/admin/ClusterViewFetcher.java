@@ -1,0 +1,111 @@
+package dev.flotilla.launcher.admin;
+
+import dev.flotilla.client.meta.MetaConnection;
+import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.control.RouterGroupCalls;
+import dev.flotilla.control.balancers.BalancerRoster;
+import dev.flotilla.control.cluster.ClusterView;
+import dev.flotilla.control.load.GrpcLoadAggregatorCalls;
+import dev.flotilla.control.load.RecentRefusals;
+import dev.flotilla.control.quota.QuotaUsageCollector;
+import dev.flotilla.control.state.StateStore;
+import dev.flotilla.launcher.connect.ClusterConnection;
+import dev.flotilla.launcher.connect.KnownBalancers;
+import dev.flotilla.proto.load.v1.LimitRefusal;
+import dev.flotilla.proto.load.v1.LoadOfBalancers;
+import dev.flotilla.proto.load.v1.LoadQuery;
+import dev.flotilla.server.layout.FileLayout;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Fetches cluster views that combine the nodes' status with the records of the metadata group, such
+ * as the desired state and the running slot migrations. While the metadata group is unavailable, a
+ * view contains only what the nodes report.
+ */
+final class ClusterViewFetcher implements AutoCloseable {
+  private final ClusterConnection cluster;
+  private final Duration timeout;
+  private final GrpcLoadAggregatorCalls aggregators;
+  private @Nullable MetaConnection connection;
+
+  ClusterViewFetcher(ClusterConnection cluster, Duration timeout) {
+    this.cluster = cluster;
+    this.timeout = timeout;
+    this.aggregators = new GrpcLoadAggregatorCalls(cluster.network());
+  }
+
+  ClusterView fetch() {
+    ClusterView view = cluster.fetchView();
+    // Balancers report the requests that they rejected because of a limit to in-memory aggregators
+    // on the metadata group's nodes. A node loses these reports when it restarts, so all voters are
+    // queried.
+    List<CompletableFuture<List<LimitRefusal>>> refusals =
+        metaGroup(view)
+            .flatMap(group -> group.voters().stream())
+            .map(ClusterView.Member::node)
+            .filter(ClusterView.Node::answers)
+            .map(node -> readRefusals(node.address(), view.cluster()))
+            .toList();
+    boolean metaHasQuorum = metaGroup(view).anyMatch(ClusterView.Group::acceptsWrites);
+    return (metaHasQuorum ? withMetadata(view) : view)
+        .withBalancers(
+            KnownBalancers.merge(readBalancerRoster(view), metaHasQuorum, cluster.config()))
+        .withRefusals(
+            RecentRefusals.merge(refusals.stream().map(CompletableFuture::join).toList()));
+  }
+
+  private CompletableFuture<List<LimitRefusal>> readRefusals(String address, String clusterId) {
+    return aggregators
+        .read(address, LoadQuery.newBuilder().setClusterId(clusterId).setOnlyRefusals(true).build())
+        .thenApply(LoadOfBalancers::getRefusalsList)
+        .orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS)
+        .exceptionally(_ -> List.of());
+  }
+
+  private static Stream<ClusterView.Group> metaGroup(ClusterView view) {
+    return view.groups().stream().filter(group -> GroupView.isMeta(group.name(), group.kind()));
+  }
+
+  private MetaConnection connectToMeta() {
+    if (connection == null) {
+      connection = new MetaConnection(FileLayout.of(cluster.config()), cluster.network());
+    }
+    return connection;
+  }
+
+  private BalancerRoster readBalancerRoster(ClusterView view) {
+    boolean isReadable =
+        metaGroup(view)
+            .flatMap(group -> group.members().stream())
+            .anyMatch(
+                member -> member.state().isActive() && member.replica().getAppliedIndex() > 0);
+    return isReadable
+        ? KnownBalancers.read(connectToMeta().store(), timeout)
+        : BalancerRoster.EMPTY;
+  }
+
+  private ClusterView withMetadata(ClusterView view) {
+    MetaConnection meta = connectToMeta();
+    QuotaUsageCollector survey =
+        new QuotaUsageCollector(new RouterGroupCalls(meta.router()), System::nanoTime);
+    return StateStore.backedBy(meta.store())
+        .read()
+        .orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS)
+        .thenCompose(state -> survey.fetch(state).thenApply(view.withState(state)::withQuotas))
+        .exceptionally(_ -> view)
+        .join();
+  }
+
+  @Override
+  public void close() {
+    aggregators.close();
+    if (connection != null) {
+      connection.close();
+    }
+  }
+}

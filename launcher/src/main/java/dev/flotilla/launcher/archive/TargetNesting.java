@@ -1,0 +1,78 @@
+package dev.flotilla.launcher.archive;
+
+import dev.flotilla.backup.format.ObjectNames;
+import dev.flotilla.backup.storage.DirectoryTarget;
+import dev.flotilla.backup.storage.Target;
+import dev.flotilla.launcher.exit.CommandFailure;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+
+/**
+ * Rejects a target (a backup storage location) that is nested in a directory that another command
+ * may delete: a node's data directory, or a generation of another target. A generation is the
+ * subdirectory that holds the backups of one history of a cluster.
+ */
+final class TargetNesting {
+  /** Opens a directory or S3 prefix, such as an ancestor of the target, for listing. */
+  interface Opener {
+    Target open(String location) throws IOException;
+  }
+
+  private TargetNesting() {}
+
+  static void requireOutsideNodes(Path directory) {
+    for (Path path = directory; path != null; path = path.getParent()) {
+      if (Files.isRegularFile(path.resolve("IDENTITY"))
+          && Files.isRegularFile(path.resolve("LOCK"))) {
+        throw CommandFailure.usage(
+            "%s is within %s, the folder of a node, and would be deleted with it."
+                .formatted(directory, path),
+            "Name a folder outside it, and move any backups there.");
+      }
+    }
+  }
+
+  /**
+   * Fails if the location is a generation or is inside one. Lists only the directories on the path
+   * that are named like a generation.
+   */
+  static void requireOutsideGenerations(String location, Opener opener) {
+    for (String path = location;
+        path.contains("/");
+        path = path.substring(0, path.lastIndexOf('/'))) {
+      String name = path.substring(path.lastIndexOf('/') + 1);
+      if (ObjectNames.GENERATION.matcher(name).matches()
+          && listDirectories(path, opener).contains("objects")) {
+        throw CommandFailure.usage(
+            path + " is one generation of a target, and holds no target itself.",
+            "Name %s as the target. To read only this generation, add --generation %s."
+                .formatted(path.substring(0, path.lastIndexOf('/')), name));
+      }
+    }
+  }
+
+  /**
+   * Returns whether the named local directory contains generations, which shows that it has been
+   * used as a target.
+   */
+  static boolean hasGenerations(Path workingDirectory, String name) {
+    return name.indexOf(0) < 0
+        && listDirectories(name, path -> new DirectoryTarget(workingDirectory.resolve(path)))
+            .stream()
+            .anyMatch(ObjectNames.GENERATION.asMatchPredicate());
+  }
+
+  /**
+   * Lists the subdirectories of a location, or returns an empty list on an I/O error. If the error
+   * matters, the command's later accesses report it.
+   */
+  static List<String> listDirectories(String location, Opener opener) {
+    try (Target target = opener.open(location)) {
+      return target.directories();
+    } catch (IOException _) {
+      return List.of();
+    }
+  }
+}

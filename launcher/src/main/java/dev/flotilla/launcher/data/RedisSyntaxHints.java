@@ -1,0 +1,184 @@
+package dev.flotilla.launcher.data;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.launcher.hints.RedisCommandNames;
+import dev.flotilla.launcher.hints.RedisSetOptions;
+import dev.flotilla.redis.resp.InlineCommand;
+import dev.flotilla.server.json.Json;
+import dev.flotilla.text.OneLine;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.node.ObjectNode;
+
+/**
+ * Parses a line of {@code flotilla batch} input as redis-cli would, in order to suggest the
+ * equivalent batch syntax. The result is used only for messages; {@link BatchLine} alone determines
+ * what the line does.
+ */
+final class RedisSyntaxHints {
+  private static final int MAX_SUGGESTION_CHARS = 200;
+
+  /** The number of characters at the end of a value that are searched for SET options. */
+  private static final int MAX_OPTIONS_CHARS = 80;
+
+  private static final Pattern OPTIONS =
+      Pattern.compile("(?i)(?:[ \t]+(?:[EP]X(?:AT)?[ \t]+\\d+|[NX]X|KEEPTTL|GET))+[ \t]*\\z");
+
+  private static final String QUOTING_HINT =
+      "Quotes are part of the key or value here, and a key ends at its first blank. To quote, ";
+
+  private RedisSyntaxHints() {}
+
+  /**
+   * Returns a warning if Redis would interpret a valid batch line differently, and otherwise an
+   * empty string.
+   *
+   * @param value the value of a SET, or null for other operations
+   */
+  static String warning(String line, String verb, String key, @Nullable String value) {
+    int optionsStart = value == null ? -1 : optionsStart(value);
+    List<String> options =
+        value == null || optionsStart < 0
+            ? List.of()
+            : List.of(value.substring(optionsStart).strip().split("[ \t]+"));
+    if (key.contains("\"") || key.contains("'") || (value != null && isQuoted(value))) {
+      List<String> arguments = splitArguments(line);
+      if (arguments.size() == (value == null ? 2 : 3 + options.size())) {
+        return QUOTING_HINT + suggestEquivalent(arguments);
+      }
+      if (isQuoted(key) && (key + value).indexOf(key.charAt(0), 1) > 0) {
+        return QUOTING_HINT + "use --json.";
+      }
+    }
+    if (value == null || options.isEmpty()) {
+      return "";
+    }
+    List<String> arguments =
+        new ArrayList<>(List.of(verb, key, value.substring(0, optionsStart).strip()));
+    arguments.addAll(options);
+    return "%s is part of the value, which is the rest of the line. For options, %s"
+        .formatted(String.join(" ", options), suggestEquivalent(arguments));
+  }
+
+  private static boolean isQuoted(String value) {
+    String start = value.stripLeading();
+    return start.startsWith("\"") || start.startsWith("'");
+  }
+
+  /**
+   * Returns the index at which trailing SET options begin in the value, or -1 if there are none.
+   */
+  private static int optionsStart(String value) {
+    int from = Math.max(0, value.length() - MAX_OPTIONS_CHARS);
+    Matcher options = OPTIONS.matcher(value).region(from, value.length());
+    if (!options.find() || value.substring(0, options.start()).isBlank()) {
+      return -1;
+    }
+    // Ordinary prose may end with "get" or "xx", which are then not meant as options.
+    boolean isSentence =
+        options.group().matches("[a-z \t]+")
+            && value.substring(0, options.start()).strip().contains(" ")
+            && !isQuoted(value);
+    return isSentence ? -1 : options.start();
+  }
+
+  /**
+   * Returns advice for a command that batches do not support, or empty if the command is neither
+   * PUT nor a Redis command.
+   */
+  static Optional<String> advice(String line, String verb) {
+    if (!verb.equals("PUT") && !RedisCommandNames.isCommand(verb)) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        switch (verb) {
+          case "PUT" -> "write SET.";
+          case "MSET", "MGET" -> "write a " + verb.substring(1) + " for each key.";
+          case "MULTI", "EXEC", "DISCARD", "WATCH" -> "for all or nothing, see flotilla txn.";
+          default -> suggestEquivalent(splitArguments(line));
+        });
+  }
+
+  /**
+   * Returns the line's equivalent JSON operation, or empty if there is none or it is too long to
+   * display.
+   */
+  static Optional<String> asJson(String line) {
+    return toDisplayJson(splitArguments(line));
+  }
+
+  private static String suggestEquivalent(List<String> arguments) {
+    return toOperation(arguments).isEmpty()
+        ? RedisCommandNames.REDIS_PORT_HINT + "."
+        : "use --json"
+            + toDisplayJson(arguments).map(json -> ", with the line " + json).orElse(".");
+  }
+
+  private static Optional<String> toDisplayJson(List<String> arguments) {
+    return toOperation(arguments)
+        .map(ObjectNode::toString)
+        .filter(json -> json.length() <= MAX_SUGGESTION_CHARS)
+        .map(OneLine::printable);
+  }
+
+  /** Splits a line into arguments as Redis does. Returns an empty list if a quote is not closed. */
+  private static List<String> splitArguments(String line) {
+    List<ByteString> arguments = InlineCommand.split(ByteString.copyFromUtf8(line));
+    return arguments == null
+        ? List.of()
+        : arguments.stream().map(ByteString::toStringUtf8).toList();
+  }
+
+  private static Optional<ObjectNode> toOperation(List<String> arguments) {
+    // A replacement character indicates escaped bytes that are not valid UTF-8.
+    if (arguments.size() < 2
+        || arguments.stream().anyMatch(argument -> argument.indexOf('\ufffd') >= 0)) {
+      return Optional.empty();
+    }
+    String name = arguments.getFirst().toUpperCase(Locale.ROOT);
+    String key = arguments.get(1);
+    if (name.equals("SET") && arguments.size() > 2) {
+      return RedisSetOptions.parse(arguments.subList(3, arguments.size()))
+          .map(options -> put(key, arguments.get(2), options));
+    }
+    String third = arguments.size() > 2 ? arguments.get(2) : "";
+    Optional<Long> number =
+        Optional.of(third).filter(n -> n.matches("-?\\d{1,18}")).map(Long::valueOf);
+    Optional<String> ttl =
+        number.filter(n -> n > 0).map(n -> n + (name.startsWith("P") ? "ms" : "s"));
+    return switch (name + "/" + arguments.size()) {
+      case "GET/2" -> Optional.of(newOperation("get", key));
+      case "DELETE/2", "DEL/2", "UNLINK/2" -> Optional.of(newOperation("delete", key));
+      case "GETDEL/2" -> Optional.of(newOperation("delete", key).put("return_value", true));
+      case "SETNX/3" -> Optional.of(put(key, third, new RedisSetOptions("", true, false)));
+      case "SETEX/4", "PSETEX/4" ->
+          ttl.map(time -> put(key, arguments.get(3), new RedisSetOptions(time, false, false)));
+      case "EXPIRE/3", "PEXPIRE/3" -> ttl.map(time -> newOperation("touch", key).put("ttl", time));
+      case "INCR/2" -> Optional.of(newOperation("add", key).put("delta", 1));
+      case "DECR/2" -> Optional.of(newOperation("add", key).put("delta", -1));
+      case "INCRBY/3" -> number.map(delta -> newOperation("add", key).put("delta", delta));
+      case "DECRBY/3" -> number.map(delta -> newOperation("add", key).put("delta", -delta));
+      default -> Optional.empty();
+    };
+  }
+
+  private static ObjectNode newOperation(String op, String key) {
+    return Json.MAPPER.createObjectNode().put("op", op).put("key", key);
+  }
+
+  private static ObjectNode put(String key, String value, RedisSetOptions options) {
+    ObjectNode put = newOperation("put", key).put("value", value);
+    if (!options.ttl().isEmpty()) {
+      put.put("ttl", options.ttl());
+    }
+    if (options.ifAbsent() || options.ifPresent()) {
+      put.put(options.ifAbsent() ? "if_absent" : "if_present", true);
+    }
+    return put;
+  }
+}

@@ -1,8 +1,0 @@
-/**
- * Usage hints for Redis users: recognises Redis commands and options in command-line input, so that
- * error messages can suggest the Flotilla equivalent.
- */
-@NullMarked
-package dev.flotilla.launcher.habits;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,96 @@
+package dev.flotilla.launcher.local;
+
+import dev.flotilla.balancer.trace.BalancerTraces;
+import dev.flotilla.launcher.cluster.SettingWarnings;
+import dev.flotilla.launcher.cluster.SupervisorInbox;
+import dev.flotilla.launcher.terminal.StopSignals;
+import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.config.Overrides;
+import dev.flotilla.server.node.LogFiles;
+import dev.flotilla.server.node.PrivateDirectory;
+import dev.flotilla.text.Booleans;
+import dev.flotilla.text.InvalidValueException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** The startup steps that all server commands share. */
+final class ServerStartup {
+  private ServerStartup() {}
+
+  /**
+   * Starts logging, warns about unknown environment variables and a world-readable directory, and
+   * installs signal handlers. FLOTILLA_LOG_LEVEL overrides the default log level INFO.
+   *
+   * @param directory the directory that the process writes to
+   * @param mayLogToStdout whether FLOTILLA_LOG_OUTPUT=true copies the log to standard output
+   * @param supervised whether the process exits with its supervisor, which holds the other end of
+   *     the standard input pipe
+   */
+  static StopSignals begin(
+      Terminal terminal,
+      ClusterConfig cluster,
+      Path directory,
+      Overrides overrides,
+      String logName,
+      boolean mayLogToStdout,
+      boolean supervised)
+      throws IOException {
+    String level = System.getenv("FLOTILLA_LOG_LEVEL");
+    if (level != null && !level.strip().matches("(?i)(OFF|ERROR|WARN|INFO|DEBUG|TRACE|ALL)?")) {
+      terminal.printErr(
+          SettingWarnings.noEffect(
+              "FLOTILLA_LOG_LEVEL", level + " is not ERROR, WARN, INFO, DEBUG or TRACE"));
+    }
+    LogFiles.start(
+        cluster.logDirectory(),
+        logName,
+        level == null || level.isBlank() ? "INFO" : level,
+        mayLogToStdout && wantsLogOutput(System.getenv("FLOTILLA_LOG_OUTPUT"), terminal));
+    for (String variable : overrides.unusedVariables()) {
+      terminal.printErr("warning: " + variable + " names no key of the cluster file");
+    }
+    if (!supervised && PrivateDirectory.isWorldAccessible(directory)) {
+      terminal.printErr(
+          "warning: every user of this machine can read "
+              + directory
+              + "; close it with: chmod o-rwx "
+              + directory);
+    }
+    StopSignals signals = StopSignals.install();
+    if (supervised) {
+      signals.watchSupervisor(System.in);
+    }
+    return signals;
+  }
+
+  /**
+   * Parses FLOTILLA_LOG_OUTPUT. An invalid value only causes a warning, because it should not
+   * prevent a server from starting.
+   */
+  static boolean wantsLogOutput(@Nullable String variable, Terminal terminal) {
+    try {
+      return variable != null && !variable.isBlank() && Booleans.parse(variable);
+    } catch (InvalidValueException e) {
+      terminal.printErr("warning: FLOTILLA_LOG_OUTPUT: " + e.getMessage());
+      return false;
+    }
+  }
+
+  /**
+   * Makes a manually started process exit with the cluster's {@code flotilla up} process, if one is
+   * running; see {@link SupervisorInbox#attach}.
+   */
+  static Optional<SupervisorInbox> attachToSupervisor(
+      ClusterConfig cluster, StopSignals signals, boolean supervised) throws IOException {
+    return supervised ? Optional.empty() : SupervisorInbox.attach(cluster.directory(), signals);
+  }
+
+  static void warnAboutTraceSettings(Terminal terminal) {
+    BalancerTraces.ignoredVariables()
+        .forEach(
+            (variable, reason) -> terminal.printErr(SettingWarnings.noEffect(variable, reason)));
+  }
+}

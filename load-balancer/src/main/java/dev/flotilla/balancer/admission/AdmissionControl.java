@@ -1,0 +1,273 @@
+package dev.flotilla.balancer.admission;
+
+import dev.flotilla.balancer.access.AccessControl;
+import dev.flotilla.balancer.access.Principal;
+import dev.flotilla.balancer.access.Privilege;
+import dev.flotilla.balancer.load.OperationRecorder;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
+import dev.flotilla.client.routing.request.KvAnswer.OutcomeCode;
+import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.client.routing.request.KvService;
+import dev.flotilla.client.routing.request.ValueReader;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.operation.CommandOperation;
+import dev.flotilla.proto.operation.ValueLimits;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import java.util.HashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The balancer's admission control, which checks the permissions, sizes and quotas of the requests
+ * of all protocols. An admitted request gets a {@link Permit}. Thread-safe.
+ */
+public final class AdmissionControl {
+  /** Requests and values up to this size are limited by their number only. */
+  public static final int SMALL_BYTES = KvRequest.INLINE_BYTES;
+
+  /** The minimum memory quota per caller. It fits the largest request of any protocol. */
+  private static final long MIN_SHARE_BYTES = 16 << 20;
+
+  /**
+   * Caps the budget for large responses. Such a response is also copied to direct memory, whose
+   * limit does not grow with the heap.
+   */
+  private static final long MAX_LARGE_BYTES = 128 << 20;
+
+  private static final long SWEEP_NANOS = 1_000_000_000L;
+
+  final KvService service;
+  final ValueReader values;
+  final RequestBudget requests;
+  final MemoryBudget memory;
+
+  /**
+   * The budget for watches. It is separate from {@link #memory}, so that a burst of large values
+   * does not cause watches to be rejected.
+   */
+  final MemoryBudget watchMemory;
+
+  /**
+   * The budget for responses that are too large for a caller's share of {@link #memory}. A single
+   * caller may use all of it.
+   */
+  final MemoryBudget largeMemory;
+
+  /**
+   * A budget of one unit that serves as an asynchronous mutex. Only its holder may grow a large
+   * response, which prevents deadlock.
+   */
+  final MemoryBudget growthLock = new MemoryBudget(1, 1);
+
+  final BulkReadThrottle bulkThrottle = new BulkReadThrottle(System::nanoTime);
+  private final OperationRecorder recorder = new OperationRecorder();
+  private final AdmissionLimits limits;
+  private final AccessControl access;
+  private final AuditTrail audit;
+
+  /**
+   * The current limit on value sizes. Until the cluster's limit is known, this is the highest
+   * possible one, which is safe because the groups enforce the limit too.
+   */
+  private volatile int maxValueBytes;
+
+  private volatile boolean knowsValueLimit;
+
+  /** Usage by caller name, kept while it has connections or rate state. Guarded by itself. */
+  private final Map<String, Usage> usages = new HashMap<>();
+
+  /** When idle usages were last removed. Guarded by {@link #usages}. */
+  private long lastSweepNanos = System.nanoTime();
+
+  public AdmissionControl(
+      KvService service,
+      AdmissionLimits limits,
+      AccessControl access,
+      AuditTrail audit,
+      MeterRegistry registry) {
+    this.access = access;
+    this.audit = audit;
+    this.service = service;
+    this.values = new ValueReader(service, System::nanoTime);
+    this.limits = limits;
+    this.maxValueBytes = limits.maxValueBytes();
+    this.knowsValueLimit = !limits.followsCluster();
+    this.requests = new RequestBudget(limits.maxOperations());
+    this.memory = new MemoryBudget(limits.maxMemoryBytes(), Permit.COPIES * MIN_SHARE_BYTES);
+    this.watchMemory = new MemoryBudget(limits.maxMemoryBytes(), Permit.COPIES * MIN_SHARE_BYTES);
+    long largeBytes = Math.clamp(limits.maxMemoryBytes(), MIN_SHARE_BYTES, MAX_LARGE_BYTES);
+    this.largeMemory = new MemoryBudget(largeBytes, largeBytes);
+    Gauge.builder("flotilla_balancer_in_flight", requests, RequestBudget::operations)
+        .description("Operations in flight.")
+        .register(registry);
+    Gauge.builder("flotilla_balancer_waiting", requests, RequestBudget::waiting)
+        .description("Calls that mostly wait: watches, lease renewals, waits for a lock.")
+        .register(registry);
+    Gauge.builder("flotilla_balancer_memory_bytes", this, AdmissionControl::memoryBytes)
+        .description("Memory of large requests and responses in flight, and of watches.")
+        .register(registry);
+  }
+
+  public AdmissionLimits limits() {
+    return limits;
+  }
+
+  /** Returns the limit on value sizes that is currently in effect. */
+  public int maxValueBytes() {
+    return maxValueBytes;
+  }
+
+  public boolean knowsValueLimit() {
+    return knowsValueLimit;
+  }
+
+  /**
+   * Returns the size limit for values that the groups do not check, such as the elements of a
+   * collection. Until the cluster's limit is known, this is the lowest possible one.
+   */
+  public int conservativeMaxValueBytes() {
+    return knowsValueLimit ? maxValueBytes : ValueLimits.LEGACY_MAX_BYTES;
+  }
+
+  /** Adopts the cluster-wide limit on value sizes, unless this balancer has a fixed limit. */
+  public void updateValueLimit(int bytes) {
+    if (limits.followsCluster()) {
+      maxValueBytes = Math.min(bytes, limits.maxValueBytes());
+      knowsValueLimit = true;
+    }
+  }
+
+  /** Memory of large requests and responses in flight, and of watches. */
+  public long memoryBytes() {
+    return memory.usedBytes() + watchMemory.usedBytes() + largeMemory.usedBytes();
+  }
+
+  public AccessControl access() {
+    return access;
+  }
+
+  /** Returns the recorder to which every finished operation is reported. */
+  public OperationRecorder recorder() {
+    return recorder;
+  }
+
+  public AuditTrail audit() {
+    return audit;
+  }
+
+  /**
+   * Registers the anonymous caller of a new connection. Call {@link #disconnect} when it closes.
+   */
+  public Caller connect(String address) {
+    return connect(address, null);
+  }
+
+  /**
+   * Registers a caller. All addresses of a user share one quota.
+   *
+   * @param principal the caller's identity, or null if it is not authenticated
+   */
+  public Caller connect(String address, @Nullable Principal principal) {
+    String name = principal == null ? address : "user " + principal.user();
+    synchronized (usages) {
+      Usage usage = usages.computeIfAbsent(name, Usage::new);
+      usage.connections++;
+      return new Caller(usage, address, principal);
+    }
+  }
+
+  public void disconnect(Caller caller) {
+    long now = System.nanoTime();
+    synchronized (usages) {
+      caller.usage.connections--;
+      if (caller.usage.isIdle(now)) {
+        usages.remove(caller.usage.name);
+      }
+      if (now - lastSweepNanos > SWEEP_NANOS) {
+        lastSweepNanos = now;
+        usages.values().removeIf(usage -> usage.isIdle(now));
+      }
+    }
+  }
+
+  public boolean permits(Caller caller, Privilege needed) {
+    return caller.permissions(access.rules()).includes(needed);
+  }
+
+  /** Admits one operation, or returns null if too many are in flight. */
+  public @Nullable Permit tryAdmit(Caller caller) {
+    return tryAdmit(caller, RequestKind.OPERATION);
+  }
+
+  /** Admits one request, or returns null if too many of its kind are in flight. */
+  public @Nullable Permit tryAdmit(Caller caller, RequestKind kind) {
+    Permit permit = newUncountedPermit(caller);
+    return permit.countAs(kind) ? permit : null;
+  }
+
+  /**
+   * Returns a permit that does not count as a request in flight until {@link Permit#countAs} is
+   * called.
+   */
+  public Permit newUncountedPermit(Caller caller) {
+    return new Permit(this, caller);
+  }
+
+  /** Validates key and value sizes. Returns the refusal, or null if the request is valid. */
+  public KvAnswer.@Nullable Failed check(KvRequest request) {
+    return switch (request) {
+      case KvRequest.SingleKey singleKey ->
+          checkSizes(singleKey.key().size(), singleKey.valueBytes());
+      case KvRequest.Scan scan ->
+          scan.range().start().size() <= limits.maxKeyBytes()
+              ? null
+              : refused(FailureCode.TOO_LARGE, "the range begins after a key that is too long");
+      case KvRequest.Probe _, KvRequest.Sizes _, KvRequest.Count _, KvRequest.DueKeys _ -> null;
+      case KvRequest.Txn _ ->
+          refused(FailureCode.BAD_REQUEST, "a transaction cannot be a part of another request");
+    };
+  }
+
+  /**
+   * Validates a transaction and the sizes of its keys and values. Returns the first invalid
+   * operation's error, or null if all are valid.
+   */
+  KvAnswer.@Nullable OpFailed checkOperations(KvRequest.Txn txn) {
+    KvAnswer.OpFailed invalid = txn.validate();
+    for (int i = 0; invalid == null && i < txn.ops().size(); i++) {
+      Command op = txn.ops().get(i);
+      CommandOperation operation = CommandOperation.of(op);
+      KvAnswer.Failed refused = checkSizes(operation.key(op).size(), operation.valueBytes(op));
+      invalid = refused == null ? null : new KvAnswer.OpFailed(0, 0, i, refused);
+    }
+    return invalid;
+  }
+
+  private KvAnswer.@Nullable Failed checkSizes(int keyBytes, int valueBytes) {
+    KvAnswer.Failed failed = checkKey(keyBytes);
+    return failed != null ? failed : checkSize("value", valueBytes, maxValueBytes);
+  }
+
+  private KvAnswer.@Nullable Failed checkKey(int bytes) {
+    return bytes == 0
+        ? refused(FailureCode.BAD_REQUEST, "the key is empty")
+        : checkSize("key", bytes, limits.maxKeyBytes());
+  }
+
+  private static KvAnswer.@Nullable Failed checkSize(String what, int bytes, int max) {
+    return bytes <= max
+        ? null
+        : refused(
+            FailureCode.TOO_LARGE, "the " + what + " has " + bytes + " bytes, more than " + max);
+  }
+
+  static KvAnswer.Failed auditFailure() {
+    return refused(FailureCode.UNAVAILABLE, "the audit log cannot be written");
+  }
+
+  static KvAnswer.Failed refused(FailureCode code, String message) {
+    return new KvAnswer.Failed(0, 0, code, OutcomeCode.NOT_APPLIED, message);
+  }
+}

@@ -1,0 +1,73 @@
+package dev.flotilla.balancer.admission;
+
+import dev.flotilla.proto.operation.ValueLimits;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The limits that admission control applies to all operations.
+ *
+ * @param followsCluster whether the cluster-wide limit on value sizes applies in addition to {@code
+ *     maxValueBytes}
+ * @param maxOperations the maximum number of operations in flight
+ * @param maxMemoryBytes the memory budget for large requests and responses
+ * @param maxTimeout the maximum timeout of an operation, which is also the default
+ */
+public record AdmissionLimits(
+    int maxKeyBytes,
+    int maxValueBytes,
+    boolean followsCluster,
+    int maxOperations,
+    long maxMemoryBytes,
+    Duration maxTimeout) {
+
+  /** A single caller may use 1 / CALLER_SHARE of the operation and memory limits. */
+  public static final int CALLER_SHARE = 4;
+
+  private static final int DEFAULT_OPERATIONS = 8_192;
+
+  /**
+   * The budget is 1 / HEAP_SHARE of the heap. The rest is for copies, small requests and caches.
+   */
+  private static final int HEAP_SHARE = 4;
+
+  public AdmissionLimits {
+    if (maxKeyBytes < 1 || maxValueBytes < 0 || maxOperations < 1 || maxMemoryBytes < 1) {
+      throw new IllegalArgumentException("limits must be positive");
+    }
+    if (maxTimeout.isNegative() || maxTimeout.isZero()) {
+      throw new IllegalArgumentException("the timeout must be positive: " + maxTimeout);
+    }
+  }
+
+  /** Creates limits with a fixed maximum value size. */
+  public AdmissionLimits(
+      int maxKeyBytes,
+      int maxValueBytes,
+      int maxOperations,
+      long maxMemoryBytes,
+      Duration maxTimeout) {
+    this(maxKeyBytes, maxValueBytes, false, maxOperations, maxMemoryBytes, maxTimeout);
+  }
+
+  /**
+   * Returns limits that are sized for this process's heap.
+   *
+   * @param maxValueBytes the maximum value size, or null to use the cluster-wide limit
+   */
+  public static AdmissionLimits of(
+      int maxKeyBytes, @Nullable Integer maxValueBytes, Duration maxTimeout) {
+    return new AdmissionLimits(
+        maxKeyBytes,
+        maxValueBytes == null ? ValueLimits.MAX_BYTES : maxValueBytes,
+        maxValueBytes == null,
+        DEFAULT_OPERATIONS,
+        Runtime.getRuntime().maxMemory() / HEAP_SHARE,
+        maxTimeout);
+  }
+
+  /** Returns the heap size that these limits assume. */
+  public long heapBytes() {
+    return HEAP_SHARE * maxMemoryBytes;
+  }
+}

@@ -1,0 +1,517 @@
+package dev.flotilla.balancer.admission;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.balancer.access.Permissions;
+import dev.flotilla.balancer.load.CallerProtocol;
+import dev.flotilla.balancer.load.OperationRecorder;
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.client.routing.LatencyPhase;
+import dev.flotilla.client.routing.PhaseTimer;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
+import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.client.routing.request.MvccRequest;
+import dev.flotilla.client.routing.request.ValueReader;
+import dev.flotilla.client.routing.scan.MergingScan;
+import dev.flotilla.proto.audit.MassDeletions;
+import dev.flotilla.range.KeyInterval;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A permit from {@link AdmissionControl} to run one operation at a time. The permit authorises and
+ * executes a caller's operations, and tracks the memory reserved for the request and response.
+ * Close it after writing the response.
+ *
+ * <p>A keyspace request ({@link MvccRequest}) addresses the ordered keys of an etcd group. All
+ * other requests address the hash-sharded keys.
+ */
+public final class Permit implements AutoCloseable {
+  /** Data is in memory twice: as received and as forwarded. */
+  static final int COPIES = 2;
+
+  private static final int UNTHROTTLED_BYTES = 1 << 20;
+
+  private final AdmissionControl admission;
+  private final Caller caller;
+  private final MemoryReservation bodyMemory;
+  private final MemoryReservation watchMemory;
+  private final MemoryReservation largeResponses;
+  private final MemoryReservation growthLock;
+
+  /**
+   * The kind of in-flight request that this permit counts as, or null if it is not counted, for
+   * example because its batch's permit is.
+   */
+  private @Nullable RequestKind countedKind;
+
+  private long receivedBytes;
+  private long bulkBytes;
+  private volatile @Nullable Object context;
+  private volatile boolean wasLastRefused;
+
+  Permit(AdmissionControl admission, Caller caller) {
+    this.admission = admission;
+    this.caller = caller;
+    this.bodyMemory = new MemoryReservation(admission.memory, caller.usage);
+    this.watchMemory = new MemoryReservation(admission.watchMemory, caller.usage);
+    this.largeResponses = new MemoryReservation(admission.largeMemory, caller.usage);
+    this.growthLock = new MemoryReservation(admission.growthLock, caller.usage);
+  }
+
+  // ---- requests in flight ----
+
+  /**
+   * Counts this permit as an in-flight request of the given kind, replacing any previous kind.
+   *
+   * @return false, without changing anything, if too many such requests are in flight
+   */
+  public boolean countAs(RequestKind kind) {
+    if (kind == RequestKind.OPERATION) {
+      admission.bulkThrottle.countRequest();
+    }
+    if (!admission.requests.tryReserve(caller.usage, kind)) {
+      return false;
+    }
+    stopCounting();
+    countedKind = kind;
+    return true;
+  }
+
+  /** Stops counting this permit as a request in flight. Reserved memory is kept. */
+  public void stopCounting() {
+    if (countedKind != null) {
+      admission.requests.release(caller.usage, countedKind);
+      countedKind = null;
+    }
+  }
+
+  /**
+   * Returns a child permit that is covered by this batch's own count, for running one operation at
+   * a time.
+   */
+  public Permit sequentialChild() {
+    Permit child = admission.newUncountedPermit(caller);
+    child.context = context;
+    return child;
+  }
+
+  /**
+   * Returns a permit for another concurrent operation of this batch, or null if too many are in
+   * flight.
+   */
+  public @Nullable Permit tryConcurrentChild() {
+    Permit child = sequentialChild();
+    return child.countAs(RequestKind.BATCHED) ? child : null;
+  }
+
+  // ---- memory ----
+
+  /**
+   * Counts bytes of the request as they arrive.
+   *
+   * @return false when there is no memory for them
+   */
+  public boolean tryReserveReceived(int bytes) {
+    receivedBytes += bytes;
+    long needed = receivedBytes <= AdmissionControl.SMALL_BYTES ? 0 : COPIES * receivedBytes;
+    long missing = needed - bodyMemory.heldBytes();
+    return missing <= 0 || bodyMemory.tryAdd(missing);
+  }
+
+  /**
+   * Returns the memory reservation for requests and responses, for a connection that has many of
+   * them in flight.
+   */
+  public MemoryReservation bodyMemory() {
+    return bodyMemory;
+  }
+
+  /** Returns the memory reservation for this call's watches. */
+  public MemoryReservation watchMemory() {
+    return watchMemory;
+  }
+
+  /**
+   * Reserves memory for a response, waiting up to the timeout.
+   *
+   * @return a future of whether the memory was reserved, which is false once the permit is closed
+   */
+  public CompletableFuture<Boolean> reserve(int bytes, long timeoutNanos) {
+    return bodyMemory.add((long) COPIES * bytes, timeoutNanos);
+  }
+
+  /** Reserves memory for a response without waiting, and returns whether that succeeded. */
+  public boolean tryReserve(int bytes) {
+    return bodyMemory.tryAdd((long) COPIES * bytes);
+  }
+
+  /**
+   * Adjusts a reservation to the actual size of a response that cannot be discarded, even if that
+   * exceeds the limits. Later reservations then wait until the response has been sent.
+   */
+  public void adjustReservation(int reservedBytes, int bytes) {
+    if (bytes > reservedBytes) {
+      bodyMemory.forceAdd((long) COPIES * (bytes - reservedBytes));
+    } else if (bytes < reservedBytes) {
+      bodyMemory.release((long) COPIES * (reservedBytes - bytes));
+    }
+  }
+
+  /** Returns a new memory tracker for a response whose size is not known in advance. */
+  public ResponseMemory newResponseMemory() {
+    return new ResponseMemory(
+        bodyMemory, largeResponses, growthLock, admission.largeMemory.maxCallerBytes());
+  }
+
+  // ---- operation statistics ----
+
+  /**
+   * Starts tracking an operation that this permit does not execute itself. The caller must end it.
+   */
+  public TrackedOperation beginOperation(CallerProtocol protocol, String command, boolean writes) {
+    return new TrackedOperation(this, protocol, command, writes, null);
+  }
+
+  /** Starts tracking a keyspace request that arrived over HTTP. The caller must end it. */
+  public TrackedOperation beginOperation(MvccRequest request) {
+    return TrackedOperation.of(this, request);
+  }
+
+  /**
+   * Sets the {@link OperationRecord#context}, such as a trace context, for this permit and for
+   * child permits created later.
+   */
+  public void setContext(@Nullable Object value) {
+    context = value;
+  }
+
+  @Nullable Object context() {
+    return context;
+  }
+
+  OperationRecorder recorder() {
+    return admission.recorder();
+  }
+
+  /** Runs and records an operation, unless it is refused. */
+  private CompletableFuture<KvAnswer> runUnlessRefused(
+      @Nullable KvAnswer refused,
+      KvRequest request,
+      CallOptions options,
+      Function<CallOptions, CompletableFuture<KvAnswer>> run) {
+    TrackedOperation tracked = TrackedOperation.of(this, request, null);
+    return refused == null
+        ? tracked.endWith(run.apply(tracked.withTimer(options)))
+        : tracked.refuse(refused);
+  }
+
+  // ---- operations ----
+
+  /**
+   * Executes an operation. Except in a transaction, a large value is omitted from the response. The
+   * future never completes exceptionally.
+   */
+  public CompletableFuture<KvAnswer> execute(KvRequest request, CallOptions options) {
+    if (request instanceof KvRequest.Txn txn) {
+      KvAnswer refused = new TxnAdmission(admission, caller, txn).authorize();
+      return runUnlessRefused(refused, txn, options, timedOptions -> transact(txn, timedOptions));
+    }
+    return runUnlessRefused(
+        authorize(request), request, options, timedOptions -> send(request, timedOptions));
+  }
+
+  private CompletableFuture<KvAnswer> send(KvRequest request, CallOptions options) {
+    return request instanceof KvRequest.Write write
+            && options.timeoutNanos() == 0
+            && options.identity() == null
+            && options.retryPolicy() instanceof PhaseTimer timer
+        ? admission.service.executeCombined(write, timer)
+        : admission.service.execute(request, options);
+  }
+
+  /**
+   * Executes another attempt of a write that {@link #execute} has already recorded in the
+   * statistics.
+   */
+  public CompletableFuture<KvAnswer> executeAgain(KvRequest.Write request, CallOptions options) {
+    KvAnswer.Failed refused = authorize(request);
+    return refused == null
+        ? admission.service.execute(request, options)
+        : CompletableFuture.completedFuture(refused);
+  }
+
+  private CompletableFuture<KvAnswer> transact(KvRequest.Txn txn, CallOptions options) {
+    AtomicInteger reservedBytes = new AtomicInteger();
+    ValueReader.MemoryQuota quota =
+        (bytes, timeoutNanos) ->
+            reserve(bytes, timeoutNanos)
+                .thenApply(reserved -> {
+                  reservedBytes.addAndGet(reserved ? bytes : 0);
+                  return reserved;
+                });
+    return admission
+        .values
+        .transact(txn, options, quota)
+        .thenApply(answer -> {
+          int bytes = answer instanceof KvAnswer.Committed done ? done.valueBytes() : 0;
+          adjustReservation(reservedBytes.get(), bytes > AdmissionControl.SMALL_BYTES ? bytes : 0);
+          return answer;
+        });
+  }
+
+  /**
+   * Executes operations together, each as {@link #execute} does. The caller must hold a child
+   * permit for each.
+   *
+   * @param options if these have a client identity, the operations use consecutive sequence numbers
+   *     that start at the identity's
+   */
+  public List<CompletableFuture<KvAnswer>> executeAll(
+      List<? extends KvRequest> requests, CallOptions options) {
+    List<CompletableFuture<KvAnswer>> answers = new ArrayList<>(requests.size());
+    boolean writes = requests.stream().anyMatch(KvRequest::command);
+    PhaseTimer shared =
+        new PhaseTimer(writes ? LatencyPhase.COMMITTING : LatencyPhase.READING, System.nanoTime());
+    CallOptions timedOptions = new CallOptions(options.timeoutNanos(), options.identity(), shared);
+    List<TrackedOperation> tracked =
+        requests.stream().map(request -> TrackedOperation.of(this, request, shared)).toList();
+    for (int i = 0; i <= requests.size(); i++) {
+      KvAnswer.Failed refused = i < requests.size() ? authorize(requests.get(i)) : null;
+      int from = answers.size();
+      if (from < i && (refused != null || i == requests.size())) {
+        admission
+            .service
+            .executeAll(requests.subList(from, i), timedOptions.withSeqOffset(from))
+            .forEach(answer -> answers.add(tracked.get(answers.size()).endWith(answer)));
+      }
+      if (refused != null) {
+        answers.add(tracked.get(i).refuse(refused));
+      }
+    }
+    return answers;
+  }
+
+  /** Lists keys. The answer is {@link KvAnswer.Keys}, or a failure. */
+  public CompletableFuture<KvAnswer> list(
+      MergingScan scanner, KvRequest.Scan scan, CallOptions options) {
+    return runUnlessRefused(
+        authorize(scan), scan, options, timedOptions -> scanner.page(scan, timedOptions));
+  }
+
+  /** Reads a value of any size. Waits for memory if the value is large. */
+  public CompletableFuture<KvAnswer> read(KvRequest.Read get, CallOptions options) {
+    return readUnlessRefused(authorize(get), get, options);
+  }
+
+  /** Reads like {@link #read}, but does not reject a key that exceeds the size limit. */
+  public CompletableFuture<KvAnswer> readWithoutKeyLimit(KvRequest.Read get, CallOptions options) {
+    return readUnlessRefused(
+        get.key().isEmpty() ? authorize(get) : checkPermissions(get), get, options);
+  }
+
+  private CompletableFuture<KvAnswer> readUnlessRefused(
+      KvAnswer.@Nullable Failed refused, KvRequest.Read get, CallOptions options) {
+    return runUnlessRefused(
+        refused,
+        get,
+        options,
+        timedOptions -> admission.values.read(get, timedOptions, this::reserve));
+  }
+
+  /**
+   * Reads the revision and expiry of a key of any type, on behalf of a request that has already
+   * been admitted. The read is therefore neither audited nor rate-limited.
+   */
+  public CompletableFuture<KvAnswer> readExpiry(KvRequest.SingleKey request, CallOptions options) {
+    return admission.access().rules().isOpen()
+            || permissions().mayRead(KeyInterval.ofKey(request.key()))
+        ? admission.service.execute(
+            KvRequest.Read.withoutValue(request.key(), KvRequest.Consistency.LEASE), options)
+        : CompletableFuture.completedFuture(
+            AdmissionControl.refused(FailureCode.FORBIDDEN, "permission denied"));
+  }
+
+  /**
+   * Reads a value that {@link #execute} found too large for its answer.
+   *
+   * @param seen the answer that lacks the value
+   */
+  public CompletableFuture<KvAnswer> readLarge(
+      KvRequest.Read get, KvAnswer.Found seen, CallOptions options) {
+    return admission.values.readLarge(get, seen, options, this::reserve);
+  }
+
+  /**
+   * Sleeps if necessary before a batch reads its next large value. The first MiB of a batch is
+   * never throttled. This method must be called on the batch's permit, from the batch's thread.
+   */
+  public void throttleBulk(int bytes) throws InterruptedException {
+    bulkBytes += bytes;
+    if (bulkBytes > UNTHROTTLED_BYTES) {
+      TimeUnit.NANOSECONDS.sleep(admission.bulkThrottle.delayNanos(caller.usage, bytes));
+    }
+  }
+
+  // ---- permissions ----
+
+  private KvAnswer.@Nullable Failed authorize(KvRequest request) {
+    KvAnswer.Failed refused = admission.check(request);
+    return refused != null ? refused : checkPermissions(request);
+  }
+
+  private KvAnswer.@Nullable Failed checkPermissions(KvRequest request) {
+    boolean audited = audit().logsOperations(request.command());
+    return needsNoCheck(audited) ? null : checkAccess(RequiredAccess.of(request), audited, true);
+  }
+
+  /** Authorises a keyspace request. Returns the refusal, or null if allowed. */
+  public KvAnswer.@Nullable Failed authorize(MvccRequest request) {
+    // Compaction is an administrative action, so it is always checked and audited.
+    boolean audited =
+        request instanceof MvccRequest.Execute write
+            ? write.command().hasCompact()
+                || write.command().hasRaiseRevision()
+                || audit().logsOperations(true)
+            : audit().logsOperations(false);
+    KvAnswer.Failed refused =
+        needsNoCheck(audited) ? null : checkAccess(RequiredAccess.of(request), audited, true);
+    if (refused == null
+        && request instanceof MvccRequest.Execute write
+        && RequiredAccess.hasRangeDelete(write.command().getTxn())) {
+      refused = auditRangeDeletes(write);
+    }
+    wasLastRefused = refused != null;
+    return refused;
+  }
+
+  /**
+   * Audits the range deletes of both branches, because the audit record must precede the
+   * transaction, when the branch is not yet known.
+   */
+  private KvAnswer.@Nullable Failed auditRangeDeletes(MvccRequest.Execute write) {
+    String keyspace =
+        admission.service.layout().group(write.group()).map(GroupView::name).orElse("unknown");
+    for (KeyInterval keys : RequiredAccess.of(write).deletedRanges()) {
+      if (!audit().logMassDeletion(caller, MassDeletions.ofRange(keyspace, keys))) {
+        return AdmissionControl.auditFailure();
+      }
+    }
+    return null;
+  }
+
+  /** Returns whether this permit rejected the most recent keyspace request. */
+  public boolean wasLastRefused() {
+    return wasLastRefused;
+  }
+
+  /**
+   * Authorises a new watch. Returns the refusal, or null if allowed. Watches are not rate-limited,
+   * because etcd's clients never retry a refused watch.
+   */
+  public KvAnswer.@Nullable Failed authorizeWatch(KeyInterval keys) {
+    return checkAccess(RequiredAccess.watch(keys), audit().logsOperations(false), false);
+  }
+
+  /**
+   * Authorises a delete of all keys in a range. Returns the refusal, or null if allowed.
+   *
+   * @param revealsKeys whether the response reveals remaining keys, which requires read permission
+   */
+  public KvAnswer.@Nullable Failed authorizeDelete(KeyInterval keys, boolean revealsKeys) {
+    return checkAccess(
+        RequiredAccess.delete(keys, revealsKeys), audit().logsOperations(true), true);
+  }
+
+  /** Authorizes and audits the first step of a delete by prefix. */
+  public KvAnswer.@Nullable Failed beginDelete(KeyInterval keys, boolean revealsKeys) {
+    KvAnswer.Failed refused = authorizeDelete(keys, revealsKeys);
+    return refused != null || audit().logMassDeletion(caller, MassDeletions.ofPrefix(keys))
+        ? refused
+        : AdmissionControl.auditFailure();
+  }
+
+  /**
+   * Authorises a size report on the keys in these ranges. Returns the refusal, or null if allowed.
+   */
+  public KvAnswer.@Nullable Failed authorizeSizes(List<KeyInterval> ranges) {
+    return checkAccess(RequiredAccess.sizes(ranges), audit().logsOperations(false), true);
+  }
+
+  /**
+   * Authorises a copy of a whole keyspace, which is always audited. Returns the refusal, or null if
+   * allowed.
+   */
+  public KvAnswer.@Nullable Failed authorizeSnapshot() {
+    return checkAccess(RequiredAccess.snapshot(), true, true);
+  }
+
+  /**
+   * Charges a Redis command to the caller's rate limit, and audits it. Key permissions are checked
+   * later, while the command runs, because a script need not declare its keys. Returns the refusal,
+   * or null if allowed.
+   */
+  public KvAnswer.@Nullable Failed countCommand(
+      String name, boolean writes, Supplier<List<ByteString>> keys) {
+    KvAnswer.Failed rateLimitError = caller.chargeRateLimit(permissions(), 1);
+    if (rateLimitError != null) {
+      return rateLimitError;
+    }
+    return !audit().logsOperations(writes) || audit().logOperation(caller, name, keys.get())
+        ? null
+        : AdmissionControl.auditFailure();
+  }
+
+  private boolean needsNoCheck(boolean audited) {
+    return !audited && admission.access().rules().isOpen();
+  }
+
+  private KvAnswer.@Nullable Failed checkAccess(
+      RequiredAccess operation, boolean audited, boolean rateLimited) {
+    Permissions granted = permissions();
+    if (!operation.isPermitted(granted)) {
+      audit().logDenial(caller, operation.name(), operation.keys());
+      return AdmissionControl.refused(
+          FailureCode.FORBIDDEN, operation.denialMessage(granted, caller));
+    }
+    KvAnswer.Failed rateLimitError = rateLimited ? caller.chargeRateLimit(granted, 1) : null;
+    if (rateLimitError != null) {
+      return rateLimitError;
+    }
+    return !audited || audit().logOperation(caller, operation.name(), operation.keys())
+        ? null
+        : AdmissionControl.auditFailure();
+  }
+
+  /**
+   * What the caller may do now. Calls that stay open must ask before each event: a user can be
+   * removed, and a credential can be revoked or expire.
+   */
+  public Permissions permissions() {
+    return caller.permissions(admission.access().rules());
+  }
+
+  public Caller caller() {
+    return caller;
+  }
+
+  public AuditTrail audit() {
+    return admission.audit();
+  }
+
+  @Override
+  public void close() {
+    bodyMemory.close();
+    watchMemory.close();
+    largeResponses.close();
+    growthLock.close();
+    stopCounting();
+  }
+}

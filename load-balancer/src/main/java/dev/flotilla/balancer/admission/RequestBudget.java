@@ -1,0 +1,82 @@
+package dev.flotilla.balancer.admission;
+
+import java.util.List;
+import java.util.concurrent.atomic.AtomicIntegerArray;
+import java.util.stream.Stream;
+
+/**
+ * Limits the number of requests in flight, in total and per caller. Each request is counted in one
+ * of three pools (bulkheads), so that data operations, status queries and long-lived calls cannot
+ * starve each other. Thread-safe.
+ */
+final class RequestBudget {
+  static final int POOLS = 3;
+  private static final int OPERATIONS = 0;
+  private static final int QUERIES = 1;
+  private static final int WAITING = 2;
+
+  private static final int MAX_CALLER_QUERIES = 64;
+  private static final int PROBE_RESERVE = 16;
+
+  /** The maximum number of long-lived calls, such as watches. Each uses a few kilobytes. */
+  private static final int MAX_WAITING = 40_000;
+
+  /**
+   * The pool of a request kind, and the total and per-caller occupancy up to which that kind is
+   * admitted.
+   */
+  private record Limit(int pool, int max, int callerMax) {
+    static Limit shared(int pool, int max) {
+      return new Limit(pool, max, Math.max(1, max / AdmissionLimits.CALLER_SHARE));
+    }
+  }
+
+  private final List<Limit> limits;
+  private final AtomicIntegerArray used = new AtomicIntegerArray(POOLS);
+
+  RequestBudget(int maxOperations) {
+    limits = Stream.of(RequestKind.values()).map(kind -> limit(kind, maxOperations)).toList();
+  }
+
+  /**
+   * Returns the limit for a request kind. Status queries have no total limit, so that one caller
+   * cannot block another caller's health probes.
+   */
+  private static Limit limit(RequestKind kind, int maxOperations) {
+    return switch (kind) {
+      case OPERATION -> Limit.shared(OPERATIONS, maxOperations);
+      case BATCHED -> Limit.shared(OPERATIONS, maxOperations / 2);
+      case QUERY -> new Limit(QUERIES, Integer.MAX_VALUE, MAX_CALLER_QUERIES);
+      case PROBE -> new Limit(QUERIES, Integer.MAX_VALUE, MAX_CALLER_QUERIES + PROBE_RESERVE);
+      case WAITING -> Limit.shared(WAITING, MAX_WAITING);
+    };
+  }
+
+  /** Counts a request as in flight, or returns false if a limit would be exceeded. */
+  boolean tryReserve(Usage caller, RequestKind kind) {
+    Limit limit = limits.get(kind.ordinal());
+    if (caller.requests.incrementAndGet(limit.pool) > limit.callerMax) {
+      caller.requests.decrementAndGet(limit.pool);
+      return false;
+    }
+    if (used.incrementAndGet(limit.pool) > limit.max) {
+      release(caller, kind);
+      return false;
+    }
+    return true;
+  }
+
+  void release(Usage caller, RequestKind kind) {
+    int pool = limits.get(kind.ordinal()).pool;
+    used.decrementAndGet(pool);
+    caller.requests.decrementAndGet(pool);
+  }
+
+  int operations() {
+    return used.get(OPERATIONS);
+  }
+
+  int waiting() {
+    return used.get(WAITING);
+  }
+}

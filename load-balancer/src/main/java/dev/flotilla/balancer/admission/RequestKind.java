@@ -1,0 +1,30 @@
+package dev.flotilla.balancer.admission;
+
+/**
+ * The categories by which {@link RequestBudget} limits the requests in flight. Each request has
+ * exactly one.
+ */
+public enum RequestKind {
+  /** A request that reads or changes data. */
+  OPERATION,
+  /**
+   * An additional concurrent operation of a batch. Batches may use only half of the limit on
+   * operations.
+   */
+  BATCHED,
+  /**
+   * A query about the cluster's state, which is served regardless of how many operations are in
+   * flight.
+   */
+  QUERY,
+  /**
+   * A query that needs no authentication, such as a health probe. Some query capacity is reserved
+   * for this kind.
+   */
+  PROBE,
+  /**
+   * A long-lived call that mostly waits, such as a watch. These calls are limited separately from
+   * operations, because clients never retry a rejected watch.
+   */
+  WAITING
+}

@@ -1,0 +1,34 @@
+package dev.flotilla.balancer.admission;
+
+import java.util.concurrent.atomic.AtomicIntegerArray;
+
+/** Resource usage of one user, or of all anonymous callers from one address. */
+final class Usage {
+  final String name;
+  final AtomicIntegerArray requests = new AtomicIntegerArray(RequestBudget.POOLS);
+  final RateLimit rate = new RateLimit();
+
+  /** Limits how many of the caller's denied requests are written to the audit log. */
+  final RateLimit denials = new RateLimit();
+
+  /** When the caller's next bulk read may begin. Guarded by the {@link BulkReadThrottle}. */
+  long nextBulkReadNanos;
+
+  /**
+   * The number of open connections. Guarded by the lock on the usage map in {@link
+   * AdmissionControl}.
+   */
+  int connections;
+
+  Usage(String name) {
+    this.name = name;
+  }
+
+  /**
+   * Whether this entry can be removed. It outlives connections, so that reconnecting does not reset
+   * rate limits.
+   */
+  boolean isIdle(long nowNanos) {
+    return connections == 0 && rate.isIdle(nowNanos) && denials.isIdle(nowNanos);
+  }
+}

@@ -1,0 +1,140 @@
+package dev.flotilla.balancer.admission;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.balancer.access.AccessRules;
+import dev.flotilla.balancer.access.Principal;
+import dev.flotilla.balancer.access.Privilege;
+import dev.flotilla.balancer.api.Writes;
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.proto.operation.Conditions;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+final class PermitTest {
+  private static final int MEGABYTE = 1 << 20;
+
+  private final AdmissionControl gate =
+      TestGates.open(new NoGroups(), TestGates.LIMITS, new SimpleMeterRegistry());
+
+  /** A read of many pages goes on for a moment after its caller has hung up. */
+  @Test
+  void aClosedPermitReservesNoMemory() {
+    Permit permit = gate.tryAdmit(gate.connect("somebody"));
+    assertThat(reserve(permit)).isCompletedWithValue(true);
+
+    permit.close();
+
+    assertThat(reserve(permit)).isCompletedWithValue(false);
+    assertThat(gate.memoryBytes()).isZero();
+  }
+
+  /** etcd's clients never retry a refused watch, so a burst of large values must not refuse one. */
+  @Test
+  void largeValuesLeaveRoomForWatches() {
+    Permit reader = gate.tryAdmit(gate.connect("somebody"));
+    assertThat(reader.reserve((int) gate.memory.maxCallerBytes() / Permit.COPIES, 1))
+        .isCompletedWithValue(true);
+
+    Permit stream = gate.tryAdmit(gate.connect("somebody"), RequestKind.WAITING);
+
+    assertThat(stream.watchMemory().tryAdd(MEGABYTE)).isTrue();
+  }
+
+  @Test
+  void watchesAreLimitedAndLeaveRoomForLargeValues() {
+    Permit stream = gate.tryAdmit(gate.connect("somebody"), RequestKind.WAITING);
+    assertThat(stream.watchMemory().tryAdd(gate.watchMemory.maxCallerBytes())).isTrue();
+    assertThat(stream.watchMemory().tryAdd(1)).isFalse();
+    assertThat(reserve(gate.tryAdmit(gate.connect("somebody")))).isCompletedWithValue(true);
+
+    stream.close();
+    stream.watchMemory().release(MEGABYTE); // a watch ends on another thread than its stream
+    assertThat(gate.memoryBytes()).isEqualTo(Permit.COPIES * MEGABYTE);
+  }
+
+  @Test
+  void eachKindOfRequestFindsItsRoomWhateverTheOthersUse() {
+    Caller caller = gate.connect("somebody");
+    assertThat(
+            Stream.of(
+                    RequestKind.BATCHED,
+                    RequestKind.OPERATION,
+                    RequestKind.WAITING,
+                    RequestKind.QUERY,
+                    RequestKind.PROBE)
+                .map(kind ->
+                    Stream.generate(() -> gate.tryAdmit(caller, kind))
+                        .takeWhile(Objects::nonNull)
+                        .count()))
+        .containsExactly(1_024L, 1_024L, 10_000L, 64L, 16L);
+  }
+
+  @Test
+  void aRefusedOperationOfABatchIsNotSentAndKeepsItsNumber() {
+    NoGroups numbersAsRevisions =
+        new NoGroups() {
+          @Override
+          public CompletableFuture<KvAnswer> execute(KvRequest request, CallOptions options) {
+            return CompletableFuture.completedFuture(
+                new KvAnswer.Written(1, 1, options.identity().seq(), true));
+          }
+        };
+    AdmissionControl own =
+        TestGates.open(numbersAsRevisions, TestGates.LIMITS, new SimpleMeterRegistry());
+    KvRequest good = Writes.delete(new byte[1], Conditions.NONE, false);
+    KvRequest bad = Writes.delete(new byte[0], Conditions.NONE, false);
+
+    List<CompletableFuture<KvAnswer>> answers =
+        own.tryAdmit(own.connect("somebody"))
+            .executeAll(
+                List.of(bad, good, good, bad, bad, good, bad),
+                new CallOptions(0, CallOptions.CallerIdentity.of("me", 10, 0)));
+
+    assertThat(answers)
+        .map(answer -> answer.join() instanceof KvAnswer.Written done ? done.revision() : 0L)
+        .containsExactly(0L, 11L, 12L, 0L, 0L, 15L, 0L);
+  }
+
+  private static CompletableFuture<Boolean> reserve(Permit permit) {
+    return permit.reserve(MEGABYTE, TimeUnit.SECONDS.toNanos(5));
+  }
+
+  @Test
+  void withoutRulesOnlyAnOperatorsCertificateOpensTheHigherLevels() {
+    assertThat(gate.permits(gate.connect("somebody"), Privilege.ADMIN)).isTrue();
+    assertThat(gate.permits(certified(AccessRules.ROOT), Privilege.ADMIN)).isTrue();
+    assertThat(gate.permits(certified(AccessRules.CLIENT_ROLE), Privilege.OPERATE)).isFalse();
+    assertThat(gate.permits(certified(AccessRules.CLIENT_ROLE), Privilege.OBSERVE)).isTrue();
+  }
+
+  private Caller certified(String role) {
+    return gate.connect("somebody", new Principal("p", Set.of(role), ByteString.EMPTY));
+  }
+
+  /** Each gRPC call connects and disconnects, and so may each HTTP request. */
+  @Test
+  void aRateHoldsForTheCallersNextConnection() {
+    long now = System.nanoTime() + TimeUnit.HOURS.toNanos(1); // the test ends before this second
+    Caller user = gate.connect("user");
+    Caller guesser = gate.connect("guesser");
+    Caller quiet = gate.connect("quiet");
+    assertThat(user.usage.rate.tryAcquire(1, now)).isTrue();
+    assertThat(guesser.usage.denials.tryAcquire(1, now)).isTrue();
+
+    List.of(user, guesser, quiet).forEach(gate::disconnect);
+
+    assertThat(gate.connect("user").usage.rate.tryAcquire(1, now)).isFalse();
+    assertThat(gate.connect("guesser").usage.denials.tryAcquire(1, now)).isFalse();
+    assertThat(gate.connect("quiet").usage).isNotSameAs(quiet.usage);
+  }
+}

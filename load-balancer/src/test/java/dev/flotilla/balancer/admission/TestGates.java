@@ -1,0 +1,37 @@
+package dev.flotilla.balancer.admission;
+
+import dev.flotilla.balancer.access.AccessControl;
+import dev.flotilla.balancer.access.AccessSource;
+import dev.flotilla.client.routing.request.KvService;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.time.Duration;
+
+/** Gates at which everybody may do everything. */
+public final class TestGates {
+  public static final AdmissionLimits LIMITS =
+      AdmissionLimits.of(4_096, 1 << 20, Duration.ofSeconds(5));
+
+  private TestGates() {}
+
+  public static AdmissionControl open(
+      KvService service, AdmissionLimits limits, MeterRegistry registry) {
+    return gate(service, limits, AccessSource.OPEN, registry);
+  }
+
+  private static AdmissionControl gate(
+      KvService service, AdmissionLimits limits, AccessSource access, MeterRegistry registry) {
+    AuditTrail audit = new AuditTrail(AuditTrail.Options.DEFAULT, _ -> {}, registry);
+    return new AdmissionControl(service, limits, new AccessControl(access, null), audit, registry);
+  }
+
+  public static Permit permit() {
+    return permit(AccessSource.OPEN);
+  }
+
+  /** The permit of an anonymous caller, who loses all rights once access is enabled. */
+  public static Permit permit(AccessSource access) {
+    AdmissionControl gate = gate(new NoGroups(), LIMITS, access, new SimpleMeterRegistry());
+    return gate.tryAdmit(gate.connect("somebody"));
+  }
+}

@@ -1,0 +1,43 @@
+package dev.flotilla.raft.log;
+
+import dev.flotilla.raft.env.DiskFile;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+
+/**
+ * Strategies for preallocating file space by writing zeros. If a file were only extended to its
+ * size, the first write to each block would allocate it and need a commit of the file system's
+ * journal.
+ */
+enum ZeroFill {
+  /**
+   * Page-sized writes, for space that small syncs will overwrite. Linux may cache a file in units
+   * as large as the writes that created them. Each sync then processes a whole unit, and accounts
+   * it as written.
+   */
+  PAGES(4 << 10),
+
+  /** Large writes, which are cheaper to perform and to overwrite in large batches. */
+  CHUNKS(64 << 10);
+
+  private static final ByteBuffer SOURCE =
+      ByteBuffer.allocateDirect(CHUNKS.writeBytes).asReadOnlyBuffer();
+
+  private final int writeBytes;
+
+  ZeroFill(int writeBytes) {
+    this.writeBytes = writeBytes;
+  }
+
+  static ZeroFill forBatchesOf(long bytes) {
+    return bytes < CHUNKS.writeBytes / 2 ? PAGES : CHUNKS;
+  }
+
+  void write(DiskFile file, long from, long to) throws IOException {
+    ByteBuffer buffer = SOURCE.duplicate();
+    for (long at = from; at < to; at += buffer.limit()) {
+      buffer.clear().limit((int) Math.min(writeBytes - at % writeBytes, to - at));
+      file.write(at, buffer);
+    }
+  }
+}

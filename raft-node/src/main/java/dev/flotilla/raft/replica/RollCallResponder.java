@@ -1,0 +1,180 @@
+package dev.flotilla.raft.replica;
+
+import com.google.protobuf.UnsafeByteOperations;
+import dev.flotilla.proto.client.v1.ErrorCode;
+import dev.flotilla.proto.client.v1.Leadership;
+import dev.flotilla.proto.client.v1.Outcome;
+import dev.flotilla.proto.client.v1.Reply;
+import dev.flotilla.proto.client.v1.Voter;
+import dev.flotilla.raft.apply.ApplierWork;
+import dev.flotilla.raft.apply.ApplyExecutor;
+import dev.flotilla.raft.apply.StateMachineHandle;
+import dev.flotilla.raft.core.CoreView;
+import dev.flotilla.raft.core.Membership;
+import dev.flotilla.raft.core.RaftCore;
+import dev.flotilla.raft.request.ClientCall;
+import dev.flotilla.raft.request.ReplyOutbox;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Answers roll calls for one replica. A roll call is a ReadIndex-style quorum check that a client
+ * performs itself: it queries the leader and a majority of the voters for their terms. Replies to
+ * requests that were all sent after some moment confirm the leader for that moment. Roll calls are
+ * answered on the network threads, so they wait neither for the node's event loop nor for its
+ * fsync.
+ *
+ * <p>This is safe only if no other party learns of a term, commit index, membership or time before
+ * this class does. So the event loop {@linkplain #publish publishes} them before it carries out
+ * each effect of the Raft core. Voters are identified by their incarnation, a random id that
+ * changes when a replica loses its data.
+ */
+public final class RollCallResponder {
+  /**
+   * The Raft state that is visible to the network threads.
+   *
+   * @param leadership null unless this replica is the leader and has committed an entry of its term
+   */
+  private record PublishedState(long term, @Nullable Leadership leadership, long commitIndex) {}
+
+  private final CoreView core;
+  private final long incarnation;
+  private final LeaderClock clock;
+  private final StateMachineHandle stateMachine;
+  private final ApplyExecutor applier;
+  private final RandomGenerator random;
+  private volatile PublishedState published = new PublishedState(0, null, 0);
+
+  /**
+   * Whether the replica has stopped. Written while synchronized, so that no query is submitted
+   * after the state machine is closed.
+   */
+  private volatile boolean stopped;
+
+  // Confined to the node's event loop thread.
+  private Membership publishedMembership = Membership.EMPTY;
+  private long leadershipId;
+
+  RollCallResponder(
+      ReplicaContext context,
+      RaftCore core,
+      long incarnation,
+      LeaderClock clock,
+      StateMachineHandle stateMachine) {
+    this.core = new CoreView(core);
+    this.incarnation = incarnation;
+    this.clock = clock;
+    this.stateMachine = stateMachine;
+    this.applier = context.applier;
+    // A group may be opened again in this process, and must then generate different leadership ids.
+    this.random =
+        context.env.random().stream("leadership/g" + stateMachine.group + "/" + context.nowNanos);
+    publish();
+  }
+
+  /** Makes the current Raft state visible to the network threads. Called only by the event loop. */
+  @SuppressWarnings("ReferenceEquality") // hot path, and memberships are immutable
+  void publish() {
+    PublishedState before = published;
+    long term = core.term();
+    Leadership leadership = before.leadership;
+    if (!core.isEstablishedLeader()) {
+      if (term != before.term || leadership != null) {
+        published = new PublishedState(term, null, 0);
+      }
+      return;
+    }
+    if (leadership == null || term != before.term) {
+      leadershipId = random.nextLong();
+      leadership = describe(core.membership());
+    } else if (core.membership() != publishedMembership) {
+      leadership = describe(core.membership());
+    } else if (core.commitIndex() == before.commitIndex) {
+      return;
+    }
+    published = new PublishedState(term, leadership, core.commitIndex());
+  }
+
+  private Leadership describe(Membership membership) {
+    publishedMembership = membership;
+    return Leadership.newBuilder()
+        .setNumber(leadershipId)
+        .addAllVoters(voters(membership, membership.voters()))
+        .addAllOutgoingVoters(voters(membership, membership.outgoingVoters()))
+        .build();
+  }
+
+  private static List<Voter> voters(Membership membership, Set<Integer> nodes) {
+    return nodes.stream()
+        .map(node ->
+            Voter.newBuilder().setNode(node).setIncarnation(membership.incarnationOf(node)).build())
+        .toList();
+  }
+
+  /**
+   * Stops answering because the replica has failed or is closing. Must be called before the state
+   * machine is closed.
+   */
+  synchronized void stop() {
+    stopped = true;
+  }
+
+  /** Answers a roll call, from any thread. The caller must flush the call's channel. */
+  public void answer(ClientCall call) {
+    PublishedState current = published;
+    Reply.Builder reply =
+        Reply.newBuilder()
+            .setOutcome(Outcome.OUTCOME_APPLIED)
+            .setTerm(current.term)
+            .setIncarnation(incarnation);
+    if (stopped) {
+      refuse(call, ErrorCode.ERROR_CODE_SHUTTING_DOWN, "this replica has stopped");
+    } else if (call.bytes() == 0) {
+      call.answer(reply);
+    } else if (current.leadership == null) {
+      refuse(call, ErrorCode.ERROR_CODE_NOT_LEADER, "not the leader");
+    } else {
+      reply.setLeadership(current.leadership);
+      answerAsLeader(call, reply, current.commitIndex);
+    }
+  }
+
+  /**
+   * Answers once {@code commitIndex} is applied, because a client's watch may already have observed
+   * a committed entry.
+   */
+  private void answerAsLeader(ClientCall call, Reply.Builder reply, long commitIndex) {
+    Optional<byte[]> result =
+        stateMachine.machine.tryRollCall(call.body().toByteArray(), commitIndex);
+    // Read the time afterwards, so that it is no earlier than the state in the result.
+    reply.setGroupMillis(clock.publishedMillis());
+    if (result.isPresent()) {
+      stateMachine.metrics.reads.incrementAndGet();
+      call.answer(reply.setResult(UnsafeByteOperations.unsafeWrap(result.get())));
+      return;
+    }
+    call.setReplyFields(reply.build());
+    ApplierWork.Query query =
+        new ApplierWork.Query(
+            stateMachine.group,
+            List.of(call),
+            commitIndex,
+            reply.getTerm(),
+            Long.MAX_VALUE,
+            reply.getGroupMillis());
+    synchronized (this) {
+      if (!stopped) {
+        applier.submit(query);
+        return;
+      }
+    }
+    refuse(call, ErrorCode.ERROR_CODE_SHUTTING_DOWN, "this replica has stopped");
+  }
+
+  private static void refuse(ClientCall call, ErrorCode error, String message) {
+    call.answer(ReplyOutbox.refusal(Outcome.OUTCOME_NOT_APPLIED, error, message));
+  }
+}

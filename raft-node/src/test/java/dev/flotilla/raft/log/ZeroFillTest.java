@@ -1,0 +1,63 @@
+package dev.flotilla.raft.log;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.flotilla.raft.env.DiskFile;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+final class ZeroFillTest {
+  private static final class RecordingFile implements DiskFile {
+    final List<String> writes = new ArrayList<>();
+
+    @Override
+    public void write(long position, ByteBuffer from) {
+      writes.add(position + ".." + (position + from.remaining()));
+      while (from.hasRemaining()) {
+        assertThat(from.get()).isZero();
+      }
+    }
+
+    @Override
+    public int read(long position, ByteBuffer into) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public long size() {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public void truncate(long size) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public void sync() {}
+
+    @Override
+    public void close() {}
+  }
+
+  private static List<String> writesOfFirstBatch(int bytes, int zeros) throws IOException {
+    RecordingFile file = new RecordingFile();
+    new Segment(1, "segment", file, 512, 512).append(ByteBuffer.allocate(bytes), zeros);
+    return file.writes;
+  }
+
+  @Test
+  void smallBatchesGetTheirSpacePageByPage() throws IOException {
+    assertThat(writesOfFirstBatch(512, 8_192))
+        .containsExactly("512..1024", "1024..4096", "4096..8192", "8192..9216");
+  }
+
+  @Test
+  void largeBatchesGetTheirSpaceInChunks() throws IOException {
+    assertThat(writesOfFirstBatch(32_768, 131_072))
+        .containsExactly("512..33280", "33280..65536", "65536..131072", "131072..164352");
+  }
+}

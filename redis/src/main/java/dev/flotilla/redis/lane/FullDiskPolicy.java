@@ -1,0 +1,53 @@
+package dev.flotilla.redis.lane;
+
+import dev.flotilla.redis.command.CommandFlag;
+import dev.flotilla.redis.command.CommandSpec;
+
+/**
+ * Decides whether a batch of Redis commands may commit although a disk is full, which requires that
+ * some command frees space and none adds data. As in Redis, a script whose first write frees space
+ * may continue with any other write, so that a queue worker can pop a task and record that it did.
+ */
+final class FullDiskPolicy {
+  private boolean shrinks;
+  private boolean grows;
+  private boolean scriptMayGrow;
+  private boolean commandFreesSpace;
+
+  /** Records whether a command frees space or adds data. Call this method before each command. */
+  void recordCommand(CommandSpec command, boolean inScript) {
+    scriptMayGrow &= inScript;
+    commandFreesSpace = command.has(CommandFlag.MAKES_ROOM);
+    if (commandFreesSpace) {
+      shrinks = true;
+      scriptMayGrow = inScript;
+    } else if (command.has(CommandFlag.WRITE) && !scriptMayGrow) {
+      grows = true;
+    }
+  }
+
+  /**
+   * Allows the running script to add data even in its first write, as the {@code allow-oom} flag
+   * requests.
+   */
+  void allowScriptGrowth() {
+    shrinks = true;
+    scriptMayGrow = true;
+  }
+
+  /**
+   * Records a write to an internal key, such as a stored script. The write counts as adding data
+   * unless its command frees space.
+   */
+  void recordInternalWrite() {
+    grows |= !commandFreesSpace;
+  }
+
+  void recordExpiry() {
+    shrinks = true;
+  }
+
+  boolean freesSpace() {
+    return shrinks && !grows;
+  }
+}

@@ -1,0 +1,151 @@
+package dev.flotilla.redis.lane;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.level.Levels;
+import dev.flotilla.proto.operation.CommandOperation;
+import dev.flotilla.proto.operation.QuotaLimits;
+import dev.flotilla.redis.command.CommandFlag;
+import dev.flotilla.redis.command.CommandSpec;
+import dev.flotilla.redis.lane.FullQuotas.QuotaState;
+import dev.flotilla.redis.quota.JobGrowth;
+import dev.flotilla.redis.runtime.EngineErrors;
+import dev.flotilla.redis.runtime.EngineEvents;
+import dev.flotilla.redis.view.Item;
+import dev.flotilla.redis.view.LimitExceeded;
+import dev.flotilla.redis.view.RedisKeys;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks each job (Redis command or MULTI block) in one run of a batch against the storage quotas
+ * that are full, and rejects the jobs that add data according to {@link JobGrowth}. A full quota
+ * admits any job that also removes data. An <i>overfull</i> quota, which has kept growing despite
+ * these checks, does not make that exception.
+ */
+final class QuotaChecker {
+  static final QuotaChecker NONE = new QuotaChecker(Map.of());
+
+  private final Map<ByteString, QuotaState> fullQuotas;
+
+  /** The number of jobs that each quota has rejected, by key prefix. */
+  private final Map<ByteString, Integer> rejectedJobs = new LinkedHashMap<>();
+
+  private final Map<Integer, JobGrowth> growthByJob = new HashMap<>();
+
+  private QuotaChecker(Map<ByteString, QuotaState> fullQuotas) {
+    this.fullQuotas = fullQuotas;
+  }
+
+  /** Returns a checker for the given full quotas, which are indexed by key prefix. */
+  static QuotaChecker of(Map<ByteString, QuotaState> fullQuotas) {
+    return fullQuotas.isEmpty() ? NONE : new QuotaChecker(fullQuotas);
+  }
+
+  /**
+   * Records what a command has removed, and must be called after each command. A command that may
+   * add data does not count as a removal, so that trimming a stream with XADD cannot bypass a
+   * quota.
+   */
+  void recordCommand(CommandSpec command, BatchWorkspace workspace, WriteBuffer.Savepoint start) {
+    if (!fullQuotas.isEmpty() && command.has(CommandFlag.MAKES_ROOM)) {
+      JobGrowth growth = growthByJob.computeIfAbsent(workspace.job, _ -> new JobGrowth());
+      workspace.writes.forEachChange(
+          start,
+          (key, before) ->
+              growth.recordRemoval(
+                  command, key.name, itemOf(key, before), itemOf(key, key.version)));
+    }
+  }
+
+  private static @Nullable Item itemOf(BatchKey key, BatchKey.@Nullable Version version) {
+    if (version == null || !version.valueChanged()) {
+      return key.stored;
+    }
+    // The commit converts a TTL to an expiry time. Here it matters only that the key expires.
+    Item item = version.item();
+    return item == null || version.ttlMillis() == 0
+        ? item
+        : new Item(item.type(), item.value(), Long.MAX_VALUE);
+  }
+
+  /**
+   * Checks a job's writes against the quotas, and must be called after each job.
+   *
+   * @throws LimitExceeded if the job is rejected
+   */
+  void checkJob(BatchWorkspace workspace, WriteBuffer.Savepoint start) {
+    if (fullQuotas.isEmpty()) {
+      return;
+    }
+    JobGrowth growth =
+        Objects.requireNonNullElseGet(growthByJob.remove(workspace.job), JobGrowth::new);
+    workspace.writes.forEachChange(
+        start,
+        (key, before) -> {
+          ByteString prefix = fullQuotaPrefixOf(key.name);
+          // Internal keys, such as stored scripts, are not charged to the caller.
+          if (prefix != null
+              && RedisKeys.ALL_DATABASES.contains(key.name)
+              && (!growth.hasRemovals() || fullQuotas.get(prefix) == QuotaState.OVERFULL)) {
+            long unread =
+                unreadBytes(workspace, key, before) - unreadBytes(workspace, key, key.version);
+            growth.add(prefix, key.name, itemOf(key, before), unread, itemOf(key, key.version));
+          }
+        });
+    ByteString rejectingQuota = growth.rejectingQuota(workspace.context.fullQuotas.flows);
+    if (rejectingQuota != null) {
+      rejectedJobs.merge(rejectingQuota, 1, Integer::sum);
+      throw new LimitExceeded(EngineErrors.outOfMemory(QuotaLimits.reason(rejectingQuota)));
+    }
+  }
+
+  /**
+   * Returns the size of a stored value that the read omitted, or 0 if this version has replaced the
+   * value. Requests the key if it is needed and not loaded.
+   */
+  private static long unreadBytes(
+      BatchWorkspace workspace, BatchKey key, BatchKey.@Nullable Version version) {
+    if (version != null && version.valueChanged()) {
+      return 0;
+    }
+    workspace.requireLoaded(key);
+    return key.omittedValueBytes;
+  }
+
+  private @Nullable ByteString fullQuotaPrefixOf(ByteString name) {
+    for (ByteString prefix : fullQuotas.keySet()) {
+      if (name.startsWith(prefix)) {
+        return prefix;
+      }
+    }
+    return null;
+  }
+
+  /**
+   * Flags the operations under full quotas as already checked, so that the Raft groups accept them.
+   *
+   * @param level the feature level (the cluster-wide version that enables new formats)
+   */
+  void markChecked(List<Command> ops, int level) {
+    if (!fullQuotas.isEmpty()) {
+      ops.replaceAll(op -> {
+        ByteString prefix = fullQuotaPrefixOf(CommandOperation.of(op).key(op));
+        boolean lenient =
+            level >= Levels.V0_6 && prefix != null && fullQuotas.get(prefix) == QuotaState.FULL;
+        return prefix == null
+            ? op
+            : op.toBuilder().setPassesQuota(true).setReliesOnRemoval(lenient).build();
+      });
+    }
+  }
+
+  /** Reports the rejections to the metrics. Call this method once the run's replies are final. */
+  void report(EngineEvents events) {
+    rejectedJobs.forEach(events::refusedForQuota);
+  }
+}

@@ -1,0 +1,86 @@
+package dev.flotilla.redis.stream;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.tree.TreeStream;
+import dev.flotilla.redis.tree.TreeStream.Id;
+import dev.flotilla.redis.view.JobLimits;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Builds one reply from the entries of one or more streams, and checks their total size against the
+ * command's limits.
+ */
+final class StreamReplyBuilder {
+  /**
+   * The maximum number of entries that one command delivers to a consumer. At this limit, or at
+   * {@link #MAX_DELIVERED_BYTES}, the command stops and leaves the rest for the next call. An error
+   * would permanently stall a consumer with a long backlog.
+   */
+  static final int MAX_DELIVERED = 10_000;
+
+  static final long MAX_DELIVERED_BYTES = 16 << 20;
+
+  private final List<Reply> pairs = new ArrayList<>();
+  private final List<Reply> flat = new ArrayList<>();
+  private long count;
+  private long strings;
+  private long bytes;
+  private final JobLimits limits;
+
+  StreamReplyBuilder(JobLimits limits) {
+    this.limits = limits;
+  }
+
+  /** Counts an entry towards the limits, and returns its reply. */
+  Reply entry(TreeStream.Item item) {
+    List<ByteString> fields = item.fields();
+    count++;
+    strings += fields.size();
+    bytes += item.payload().size();
+    limits.requireElements(strings / 2, bytes);
+    return Reply.array(StreamIds.reply(item.id()), Reply.bulks(fields));
+  }
+
+  /** Counts a pending entry that has been deleted from the stream, and returns its reply. */
+  Reply deletedEntry(Id id) {
+    count++;
+    return Reply.array(StreamIds.reply(id), Reply.NULL_ARRAY);
+  }
+
+  Reply entries(List<TreeStream.Item> items) {
+    List<Reply> entries = new ArrayList<>(items.size());
+    for (TreeStream.Item item : items) {
+      entries.add(entry(item));
+    }
+    return Reply.array(entries);
+  }
+
+  /**
+   * Returns how many more entries may be delivered. The result is at least 1, so that no stream is
+   * starved.
+   */
+  int remainingEntries() {
+    return (int) Math.max(1, MAX_DELIVERED - count);
+  }
+
+  long remainingBytes() {
+    return MAX_DELIVERED_BYTES - bytes;
+  }
+
+  void add(ByteString key, Reply entries) {
+    List<Reply> pair = List.of(Reply.bulk(key), entries);
+    pairs.add(Reply.array(pair));
+    flat.addAll(pair);
+  }
+
+  boolean isEmpty() {
+    return flat.isEmpty();
+  }
+
+  /** Returns the reply with all {@linkplain #add added} entries, grouped by stream. */
+  Reply build() {
+    return new Reply.Versioned(Reply.array(pairs), Reply.map(flat));
+  }
+}

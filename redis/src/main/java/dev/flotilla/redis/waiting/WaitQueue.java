@@ -1,0 +1,132 @@
+package dev.flotilla.redis.waiting;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.view.KeyType;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The FIFO queue of blocked commands that wait for a value of one type at one key.
+ *
+ * <p>To avoid a thundering herd, commands are woken in successive <i>rounds</i>, each of which
+ * usually commits as one batch. Rounds grow until a command finds nothing, so a single element
+ * reruns only two commands however long the queue is, and many elements need few commits. XREAD
+ * consumes nothing, so one round wakes all such readers. Each consumer group has a separate queue,
+ * because its members do compete for entries.
+ */
+final class WaitQueue {
+  /**
+   * The size of the first round. The second command usually shows, without another read, that the
+   * first has emptied the key.
+   */
+  private static final int INITIAL_ROUND_SIZE = 2;
+
+  private static final int GROWTH_FACTOR = 4;
+  private static final int MAX_ROUND_SIZE = 256;
+
+  record Key(ByteString key, KeyType type, @Nullable ByteString group) {}
+
+  final Key key;
+  final Set<WaitingGroup> groups = new LinkedHashSet<>();
+
+  private int roundSize = INITIAL_ROUND_SIZE;
+  private int running;
+  private boolean seenEmpty;
+  private boolean changedInRound;
+
+  /**
+   * The ticket (sequence number) of the latest change. A run with a lower ticket started earlier,
+   * and may have missed the change.
+   */
+  private long changeTicket;
+
+  WaitQueue(Key key) {
+    this.key = key;
+  }
+
+  /**
+   * Returns whether the waiters must run again after a write of this type, or after a deletion if
+   * the type is null.
+   */
+  boolean isAffectedBy(@Nullable KeyType type) {
+    return type == key.type || key.group != null;
+  }
+
+  /** Starts a round, immediately or after the current one, because the key may have elements. */
+  void wake(long ticket) {
+    changeTicket = ticket;
+    changedInRound = true;
+    if (running == 0) {
+      startRound();
+    }
+  }
+
+  private void startRound() {
+    changedInRound = false;
+    seenEmpty = false;
+    for (Waiter waiter : oldest(isNonConsuming() ? Integer.MAX_VALUE : roundSize)) {
+      running++;
+      waiter.joinRound(this);
+      if (waiter.runTicket < changeTicket && !isNonConsuming()) {
+        // This waiter's run in flight may miss the change, and later waiters must not overtake it.
+        break;
+      }
+    }
+  }
+
+  /**
+   * Wakes the waiters that arrived before {@code woken}. That waiter was woken by another key but
+   * may also pop from this one, so older waiters must run first.
+   */
+  void wakeOlderThan(Waiter woken) {
+    if (running > 0 && groups.size() > 1) {
+      for (Waiter waiter : oldest(MAX_ROUND_SIZE)) {
+        if (waiter.ticket < woken.ticket && waiter.isIdle()) {
+          running++;
+          waiter.joinRound(this);
+        }
+      }
+    }
+  }
+
+  void runEnded(boolean foundNothing, long runTicket) {
+    boolean fresh = runTicket > changeTicket;
+    seenEmpty |= foundNothing && fresh;
+    changedInRound |= foundNothing && !fresh && isNonConsuming();
+    if (--running > 0) {
+      return;
+    }
+    boolean mayHaveMore = !seenEmpty && !isNonConsuming();
+    roundSize =
+        mayHaveMore && !foundNothing
+            ? Math.min(MAX_ROUND_SIZE, roundSize * GROWTH_FACTOR)
+            : INITIAL_ROUND_SIZE;
+    if (mayHaveMore || changedInRound) {
+      startRound();
+    }
+  }
+
+  /**
+   * Returns the {@code count} oldest waiters. The groups are nearly in arrival order, so sorting
+   * takes about linear time.
+   */
+  private List<Waiter> oldest(int count) {
+    List<Waiter> oldest = new ArrayList<>(groups.size());
+    for (WaitingGroup group : groups) {
+      Iterator<Waiter> next = group.waiters.iterator();
+      for (int i = 0; i < count && next.hasNext(); i++) {
+        oldest.add(next.next());
+      }
+    }
+    oldest.sort(WaitingGroup.BY_ARRIVAL);
+    return oldest.subList(0, Math.min(count, oldest.size()));
+  }
+
+  boolean isNonConsuming() {
+    return key.group == null && key.type.waiterKind() == KeyType.WaiterKind.READERS;
+  }
+}

@@ -1,0 +1,59 @@
+package dev.flotilla.server.backup;
+
+import dev.flotilla.client.meta.MetaCopy;
+import dev.flotilla.control.backup.BackupRecords;
+import dev.flotilla.proto.source.v1.BackupRecord;
+import dev.flotilla.proto.source.v1.TargetRecord;
+import dev.flotilla.raft.BackupHandler;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Applies changes of the <i>backup record</i>, in which the metadata group stores the progress of
+ * each target (backup storage location). The record determines which Raft log entries the node
+ * retains for archiving, and what its status shows. Every node watches the record, so every replica
+ * retains those entries, even after a restart.
+ */
+final class BackupRecordListener implements Consumer<MetaCopy> {
+  private static final Logger LOG = LoggerFactory.getLogger(BackupRecordListener.class);
+
+  private final BackupHandler node;
+  private final int metaGroup;
+  private BackupRecord previous = BackupRecord.getDefaultInstance();
+
+  BackupRecordListener(BackupHandler node, int metaGroup) {
+    this.node = node;
+    this.metaGroup = metaGroup;
+  }
+
+  @Override
+  public synchronized void accept(MetaCopy copy) {
+    BackupRecord record;
+    try {
+      record = BackupRecords.parse(Optional.ofNullable(copy.entries().get(BackupRecords.KEY)));
+    } catch (IllegalStateException e) {
+      LOG.error("event=backup-record-not-readable", e);
+      return;
+    }
+    record
+        .getTargetsMap()
+        .forEach((name, target) -> {
+          // Renew the retention only for targets that changed, so that one backup process's lease
+          // renewals do not retain the log for another that has died.
+          if (!target.equals(
+              previous.getTargetsOrDefault(name, TargetRecord.getDefaultInstance()))) {
+            node.keepLog(name, target.getProgress().getArchivedMap(), target.getKeepLogMillis());
+          }
+        });
+    for (String name : previous.getTargetsMap().keySet()) {
+      if (!record.containsTargets(name)) {
+        node.keepLog(name, Map.of(), 0);
+      }
+    }
+    previous = record;
+    node.showTargets(record.getTargetsMap(), metaGroup);
+  }
+}

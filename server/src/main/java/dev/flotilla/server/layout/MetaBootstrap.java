@@ -1,0 +1,93 @@
+package dev.flotilla.server.layout;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import dev.flotilla.client.meta.MetaTransaction;
+import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.control.state.InitialClusterState;
+import dev.flotilla.control.state.StateKeys;
+import dev.flotilla.proto.level.Levels;
+import dev.flotilla.proto.mvcc.v1.Command;
+import dev.flotilla.proto.mvcc.v1.CommandResult;
+import dev.flotilla.proto.mvcc.v1.RaiseRevision;
+import dev.flotilla.proto.mvcc.v1.Status;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/**
+ * Writes the initial cluster state to the metadata group, unless the group already has a state. The
+ * returned futures complete with whether the state was written.
+ */
+public final class MetaBootstrap {
+  /**
+   * An upper bound on how many revisions a node's cached state can lag behind a metadata group
+   * whose data was lost.
+   */
+  private static final long REVISION_MARGIN = 1_000_000_000;
+
+  private final Function<byte[], CompletableFuture<byte[]>> proposer;
+
+  /**
+   * Creates an instance that writes through the given function.
+   *
+   * @param proposer proposes a command to the metadata group and returns the result
+   */
+  public MetaBootstrap(Function<byte[], CompletableFuture<byte[]>> proposer) {
+    this.proposer = proposer;
+  }
+
+  /** Writes the initial state of a new cluster. */
+  public CompletableFuture<Boolean> bootstrap(InitialClusterState initialState) {
+    return commit(initialState.bootstrapTransaction());
+  }
+
+  /**
+   * Restores a metadata group that has lost its data from a node's cached state. Revisions continue
+   * above the lost ones, because they serve as the ids of slot migrations, and a group rejects an
+   * id below the last that it has seen.
+   */
+  public CompletableFuture<Boolean> restore(ClusterState last) {
+    MetaTransaction write = ifEmpty();
+    LayoutFile.entriesOf(last).forEach((key, entry) -> write.put(key, entry.value()));
+    if (last.level() < Levels.V0_2) {
+      return commit(write);
+    }
+    Command.Builder raise =
+        Command.newBuilder()
+            .setLevel(last.level())
+            .setRaiseRevision(
+                RaiseRevision.newBuilder().setRevision(last.revision() + REVISION_MARGIN));
+    // Check first that the group is empty: a starting node may lead the metadata group before it
+    // has read the state, and raising the revision compacts the history.
+    return commit(ifEmpty())
+        .thenCompose(isEmpty ->
+            isEmpty
+                ? execute(raise).thenCompose(_ -> commit(write))
+                : CompletableFuture.completedFuture(false));
+  }
+
+  private static MetaTransaction ifEmpty() {
+    return new MetaTransaction().ifRevision(StateKeys.SLOTS, 0);
+  }
+
+  private CompletableFuture<Boolean> commit(MetaTransaction transaction) {
+    return execute(Command.newBuilder().setTxn(transaction.toProto()))
+        .thenApply(result -> result.getTxn().getSucceeded());
+  }
+
+  private CompletableFuture<CommandResult> execute(Command.Builder command) {
+    return proposer.apply(command.build().toByteArray()).thenApply(MetaBootstrap::parseResult);
+  }
+
+  private static CommandResult parseResult(byte[] response) {
+    CommandResult result;
+    try {
+      result = CommandResult.parseFrom(response);
+    } catch (InvalidProtocolBufferException e) {
+      throw new IllegalStateException("the answer of meta cannot be read", e);
+    }
+    if (result.getStatus() != Status.STATUS_OK) {
+      throw new IllegalStateException("the layout was refused: " + result.getMessage());
+    }
+    return result;
+  }
+}

@@ -1,0 +1,142 @@
+package dev.flotilla.server.upgrade;
+
+import dev.flotilla.kv.engine.RocksDbEngine;
+import dev.flotilla.kv.engine.RocksDbResources;
+import dev.flotilla.proto.level.Levels;
+import dev.flotilla.raft.env.DiskFullException;
+import dev.flotilla.raft.env.NioDisk;
+import dev.flotilla.raft.env.NodeIdentityException;
+import dev.flotilla.raft.env.NodeIdentityFile;
+import dev.flotilla.raft.env.NodeLevel;
+import dev.flotilla.raft.env.RandomStreams;
+import dev.flotilla.raft.log.ForeignLogException;
+import dev.flotilla.raft.log.LogDamagedException;
+import dev.flotilla.raft.log.ReplicaDamagedException;
+import dev.flotilla.raft.recovery.NodeRecovery;
+import dev.flotilla.server.ServerException;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.upgrade.format1.Format1Migration;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A node's opened data directory, in a format that this release supports.
+ *
+ * @param incarnation the random id that was generated when the directory was created
+ * @param level the feature level (the cluster-wide version that enables new formats) recorded in
+ *     the directory
+ */
+public record NodeDirectory(long incarnation, NodeLevel level) {
+  private static final Logger LOG = LoggerFactory.getLogger(NodeDirectory.class);
+
+  /**
+   * Opens, migrates or creates the data directory. The caller must hold the directory's lock.
+   *
+   * <p>A new cluster's directory gets the newest format. Any other new directory may belong to a
+   * cluster that is being upgraded, so it uses the format of release 0.1, which allows a downgrade,
+   * until the node learns the feature level.
+   *
+   * @throws ServerException if the directory cannot be used
+   */
+  public static NodeDirectory open(
+      ClusterConfig config,
+      ClusterConfig.Node self,
+      NioDisk disk,
+      RandomStreams random,
+      RocksDbResources engines) {
+    try {
+      new Format1Migration(
+              config,
+              self,
+              disk,
+              directory -> new RocksDbEngine(disk.root(), directory, engines),
+              random.stream("migration"))
+          .run();
+      NodeIdentityFile identity =
+          NodeIdentityFile.openOrCreate(
+              disk,
+              config.clusterId(),
+              self.id(),
+              random.stream("incarnation"),
+              NodeRecovery.DATA_DIRECTORIES,
+              config.bootstrap() ? Levels.NEWEST : Levels.V0_1);
+      return new NodeDirectory(identity.identity().incarnation(), NodeLevel.of(disk, identity));
+    } catch (IOException e) {
+      throw startupFailure(self, e);
+    }
+  }
+
+  /**
+   * Returns the format of a node's data directory, or 0 if the directory is missing, uninitialized,
+   * or would be rejected at startup.
+   */
+  public static int formatOf(ClusterConfig config, ClusterConfig.Node node) {
+    try {
+      return Files.isDirectory(node.directory())
+          ? NodeIdentityFile.find(new NioDisk(node.directory()), config.clusterId(), node.id())
+              .map(NodeIdentityFile::format)
+              .orElse(0)
+          : 0;
+    } catch (IOException e) {
+      return 0;
+    }
+  }
+
+  /**
+   * Persists the cluster's feature level. Must be called before using any feature of that level.
+   */
+  public void recordFeatureLevel(int clusterLevel) {
+    try {
+      level.raiseLevel(clusterLevel);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /**
+   * Logs and returns the error for an unusable data directory. The error's advice is safe to follow
+   * even on all nodes at the same time.
+   */
+  public static ServerException startupFailure(ClusterConfig.Node self, Exception cause) {
+    LOG.error("event=node-refused node={}", self.name(), cause);
+    return new ServerException(
+        ServerException.Reason.STORAGE,
+        self.name() + " does not start: " + cause.getMessage(),
+        advice(self, cause),
+        cause);
+  }
+
+  private static String advice(ClusterConfig.Node self, Exception cause) {
+    if (cause instanceof NodeIdentityException identityError) {
+      return switch (identityError.problem()) {
+        case FORMAT ->
+            "Keep %s as it is, and start the version of Flotilla that wrote it."
+                .formatted(self.directory());
+        case OWNER ->
+            ("Keep %s as it is: it holds that node's data. Correct the cluster's name, the node's"
+                    + " id or its directory in the cluster file, or mount the right disk.")
+                .formatted(self.directory());
+        case DAMAGE -> adviceOnDamage(self);
+      };
+    }
+    if (cause instanceof LogDamagedException
+        || cause instanceof ReplicaDamagedException
+        || cause instanceof ForeignLogException) {
+      return adviceOnDamage(self);
+    }
+    return DiskFullException.isCauseOf(cause)
+        ? "There is no room left in %s. Make room without deleting anything in it, and start again."
+            .formatted(self.directory())
+        : "The disk under " + self.directory() + " failed. Look at the machine's log.";
+  }
+
+  private static String adviceOnDamage(ClusterConfig.Node self) {
+    return ("Its folder %s cannot be trusted. Only if flotilla status shows a leader on another"
+            + " node for every group of %s: move the folder away and start %s again, and it rejoins"
+            + " its groups by itself. Otherwise keep the folder: it may hold the last copy.")
+        .formatted(self.directory(), self.name(), self.name());
+  }
+}

@@ -1,0 +1,71 @@
+package dev.flotilla.server.layout;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.control.state.InitialClusterState;
+import dev.flotilla.control.state.StateChange;
+import dev.flotilla.kv.engine.InMemoryEngine;
+import dev.flotilla.mvcc.MvccSettings;
+import dev.flotilla.mvcc.MvccStateMachine;
+import dev.flotilla.proto.mvcc.v1.Command;
+import dev.flotilla.proto.mvcc.v1.CommandResult;
+import dev.flotilla.proto.mvcc.v1.TxnRequest;
+import dev.flotilla.raft.env.NioDisk;
+import dev.flotilla.raft.fsm.CommittedEntry;
+import dev.flotilla.server.config.LocalLayout;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+final class MetaBootstrapTest {
+  private final InitialClusterState genesis =
+      FileLayout.initialState(new LocalLayout(8_080, 3, 1).config("c", Path.of("/data")));
+  private final ClusterState last = new StateChange(genesis.state()).result(5_000);
+  private MvccStateMachine meta;
+  private final MetaBootstrap founding =
+      new MetaBootstrap(command -> CompletableFuture.completedFuture(apply(command)));
+
+  @BeforeEach
+  void open(@TempDir Path folder) throws IOException {
+    meta =
+        new MvccStateMachine(
+            new InMemoryEngine(new NioDisk(folder), "state"), MvccSettings.DEFAULT);
+    apply(meta.wake().orElseThrow().command());
+  }
+
+  @AfterEach
+  void close() {
+    meta.close();
+  }
+
+  @Test
+  void aRestoredMetaContinuesAboveTheIdsOfEarlierMoves() throws IOException {
+    assertThat(founding.restore(last)).isCompletedWithValue(true);
+    assertThat(revision()).isGreaterThan(last.revision());
+  }
+
+  @Test
+  void aMetaThatHasAStateIsLeftAlone() throws IOException {
+    assertThat(founding.bootstrap(genesis)).isCompletedWithValue(true);
+    long founded = revision();
+    assertThat(founding.restore(last)).isCompletedWithValue(false);
+    assertThat(revision()).isEqualTo(founded);
+  }
+
+  private long revision() throws IOException {
+    Command empty = Command.newBuilder().setTxn(TxnRequest.getDefaultInstance()).build();
+    return CommandResult.parseFrom(apply(empty.toByteArray())).getTxn().getHeader().getRevision();
+  }
+
+  private byte[] apply(byte[] command) {
+    CommittedEntry entry =
+        new CommittedEntry(meta.applied().index() + 1, 1, 1_000_000, List.of(command));
+    return meta.apply(List.of(entry)).getFirst().getFirst();
+  }
+}

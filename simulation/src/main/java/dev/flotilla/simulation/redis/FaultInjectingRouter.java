@@ -1,0 +1,100 @@
+package dev.flotilla.simulation.redis;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.GroupView;
+import dev.flotilla.client.routing.Layout;
+import dev.flotilla.client.routing.request.GroupAnswer;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.client.routing.request.KvService;
+import dev.flotilla.client.routing.request.StepRequest;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.simulation.world.Protobufs;
+import java.util.List;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+
+/**
+ * A router decorator that shortens the timeout of some requests to a few milliseconds, and rejects
+ * writes of selected keys. With the Redis engine's normal timeout, the router's retries resolve
+ * almost every request, so a simulation would hardly ever see an unknown outcome.
+ *
+ * @param shortTimeoutPercent the percentage of requests that get a short timeout
+ * @param unavailable the stored keys whose writes fail as if their group had no leader
+ * @param onLargeStep observes each request of a large transaction, which uses two-phase locking
+ *     under a lease
+ */
+record FaultInjectingRouter(
+    KvService router,
+    SplittableRandom random,
+    int shortTimeoutPercent,
+    Set<ByteString> unavailable,
+    Consumer<StepRequest> onLargeStep)
+    implements KvService {
+  private static final int MAX_SHORT_TIMEOUT_NANOS = 10_000_000;
+  private static final int MAX_SHORT_LEASE_MILLIS = 30;
+
+  private boolean isRefused(KvRequest request) {
+    return switch (request) {
+      case KvRequest.Write write -> unavailable.contains(write.key());
+      case KvRequest.Txn txn ->
+          txn.ops().stream().anyMatch(op -> unavailable.contains(op.getPut().getKey()));
+      default -> false;
+    };
+  }
+
+  private CallOptions maybeShortenTimeout(CallOptions options) {
+    return random.nextInt(100) < shortTimeoutPercent
+        ? new CallOptions(
+            random.nextInt(1, MAX_SHORT_TIMEOUT_NANOS), options.identity(), options.retryPolicy())
+        : options;
+  }
+
+  @Override
+  public CompletableFuture<KvAnswer> execute(KvRequest request, CallOptions options) {
+    if (isRefused(request)) {
+      return CompletableFuture.completedFuture(
+          KvAnswer.Failed.notApplied(0, 0, KvAnswer.FailureCode.NO_LEADER, "injected"));
+    }
+    return router.execute(request, maybeShortenTimeout(options));
+  }
+
+  @Override
+  public List<CompletableFuture<KvAnswer>> executeAll(
+      List<? extends KvRequest> requests, CallOptions options) {
+    return requests.stream().anyMatch(this::isRefused)
+        ? KvService.super.executeAll(requests, options)
+        : router.executeAll(requests, maybeShortenTimeout(options));
+  }
+
+  /**
+   * Sends a step of a large transaction, and shortens half of the requested leases, as a wrong
+   * clock would.
+   */
+  @Override
+  public CompletableFuture<GroupAnswer> executeStep(StepRequest step, CallOptions options) {
+    onLargeStep.accept(step);
+    if (shortTimeoutPercent > 0 && step.command()) {
+      Command.Builder command = Protobufs.parse(Command.parser(), step.body()).toBuilder();
+      if (command.getLargeStep().getLeaseMillis() > 0 && random.nextBoolean()) {
+        command.getLargeStepBuilder().setLeaseMillis(random.nextInt(MAX_SHORT_LEASE_MILLIS));
+        return router.executeStep(
+            StepRequest.of(command, step.slot(), false), maybeShortenTimeout(options));
+      }
+    }
+    return router.executeStep(step, maybeShortenTimeout(options));
+  }
+
+  @Override
+  public Layout layout() {
+    return router.layout();
+  }
+
+  @Override
+  public List<GroupView> groups() {
+    return router.groups();
+  }
+}

@@ -1,0 +1,447 @@
+package dev.flotilla.simulation.redis;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.history.DirectFeeds;
+import dev.flotilla.client.history.KeyWatches;
+import dev.flotilla.client.history.TaskLoop;
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.cache.RollCalls;
+import dev.flotilla.client.routing.call.Router;
+import dev.flotilla.client.routing.request.StepRequest;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.LargeStep;
+import dev.flotilla.redis.RedisCommands;
+import dev.flotilla.redis.command.CommandSpec;
+import dev.flotilla.redis.engine.RedisEngine;
+import dev.flotilla.redis.pubsub.EventFlags;
+import dev.flotilla.redis.pubsub.Subscriber;
+import dev.flotilla.redis.resp.RedisRelease;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.resp.RespVersion;
+import dev.flotilla.redis.runtime.EngineEnvironment;
+import dev.flotilla.redis.runtime.EngineEvents;
+import dev.flotilla.redis.runtime.LargeJobOptions;
+import dev.flotilla.redis.runtime.Workers;
+import dev.flotilla.redis.session.PendingCommand;
+import dev.flotilla.redis.session.RedisSession;
+import dev.flotilla.redis.session.SessionContext;
+import dev.flotilla.redis.session.SessionPeer;
+import dev.flotilla.redis.tracking.TrackingMode;
+import dev.flotilla.redis.view.KeyPermissions;
+import dev.flotilla.redis.view.RedisKeys;
+import dev.flotilla.simulation.world.CoverageMark;
+import dev.flotilla.simulation.world.HostClock;
+import dev.flotilla.simulation.world.Protobufs;
+import dev.flotilla.simulation.world.RouterProcess;
+import dev.flotilla.simulation.world.Violation;
+import dev.flotilla.simulation.world.World;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The Redis server of one simulated balancer: the production engine, with up to four event loops
+ * and in-memory connections that skip RESP encoding. A large job is a command that runs as a
+ * multi-step transaction with two-phase locking.
+ */
+final class SimulatedRedisPort {
+  private static final int MAX_SCRIPT_NANOS = 2_000_000;
+
+  private static final int MAX_GAP_NANOS = 3_000_000;
+  private static final int MAX_HALF_CLOSE_DELAY_NANOS = 1_500_000_000;
+  private static final Reply RATE_LIMITED = Reply.error("TRYAGAIN beyond the rate");
+
+  /**
+   * Selects whether commands on just a few records run as large jobs, and whether this server
+   * injects faults.
+   */
+  enum JobMode {
+    ORDINARY,
+    /** Ordinary transactions, without injected timeouts or rate-limit errors. */
+    ORDINARY_WITHOUT_FAULTS,
+    LARGE,
+    /** Large jobs, without injected timeouts, shortened leases or rate-limit errors. */
+    LARGE_WITHOUT_FAULTS
+  }
+
+  final RouterProcess process;
+  private final boolean hasFaults;
+  private final World world;
+  private final RedisEngine engine;
+  private final SimulatedLoops loops;
+  private final List<SessionContext> sessions = new ArrayList<>();
+
+  private final SplittableRandom clientRandom;
+  private final List<Connection> waiting = new ArrayList<>();
+  private final Set<ByteString> unavailable = new LinkedHashSet<>();
+  private final List<Runnable> largeStepTasks = new ArrayList<>();
+  private boolean isEnablingNotifications;
+  private boolean isReclaiming;
+
+  /**
+   * Whether the running large job has read data since its last Commit or lease renewal, either of
+   * which proves that the job still held its locks.
+   */
+  private boolean hasUnconfirmedReads;
+
+  SimulatedRedisPort(
+      World world,
+      RouterProcess process,
+      int maxValueBytes,
+      boolean bypassesCache,
+      JobMode jobMode,
+      SplittableRandom random) {
+    this.world = world;
+    this.process = process;
+    this.hasFaults = jobMode == JobMode.ORDINARY || jobMode == JobMode.LARGE;
+    long skewMillis = random.nextInt(-20, 20);
+    this.loops = new SimulatedLoops(world, process, random.split());
+    Router router = process.router();
+    TaskLoop loop = new TaskLoop(process, process.environment());
+    KeyWatches watches =
+        new KeyWatches(
+            router,
+            router,
+            new DirectFeeds(router, loop, CallOptions.DEFAULT),
+            loop,
+            CallOptions.DEFAULT);
+    EngineEnvironment environment =
+        new EngineEnvironment(
+            process.environment(),
+            () -> HostClock.wallMillisAt(world.timeline().nowNanos()) + skewMillis,
+            loops.all.getFirst(),
+            new SingleThreadWorkers(task -> process.after(random.nextInt(MAX_SCRIPT_NANOS), task)),
+            watches::watch,
+            () -> RedisRelease.V7_4);
+    RollCalls cache = process.openCache();
+    this.engine =
+        new RedisEngine(
+            new FaultInjectingRouter(
+                router,
+                random.split(),
+                hasFaults ? 5 * random.nextInt(3) : 0,
+                unavailable,
+                this::onLargeStep),
+            cache,
+            RedisCommands.builder().build(),
+            environment,
+            () -> maxValueBytes,
+            jobMode == JobMode.ORDINARY || jobMode == JobMode.ORDINARY_WITHOUT_FAULTS
+                ? LargeJobOptions.forHeap(384 << 20)
+                : new LargeJobOptions(
+                    192 << 20, random.nextInt(2, LargeJobClients.KEYS), random.nextInt(1, 4)),
+            new EngineObserver());
+    for (SimulatedLoops.Loop each : loops.all) {
+      RollCalls loopCache = sessions.isEmpty() ? cache : process.newCache(each::after);
+      sessions.add(
+          engine.attach(each, bypassesCache ? process.disabledCache(each::after) : loopCache));
+    }
+    this.clientRandom = random.split();
+  }
+
+  /** Makes this balancer's writes to a key of database 0 fail for a while. */
+  void refuseWrites(String key, long nanos) {
+    ByteString stored = RedisKeys.of(0, ByteString.copyFromUtf8(key));
+    unavailable.add(stored);
+    process.after(nanos, () -> unavailable.remove(stored));
+  }
+
+  /** Runs the task once, when a large job next sends a step. */
+  void atNextLargeStep(Runnable task) {
+    largeStepTasks.add(task);
+  }
+
+  private void onLargeStep(StepRequest step) {
+    if (step.command()) {
+      Command command = Protobufs.parse(Command.parser(), step.body());
+      hasUnconfirmedReads &=
+          !command.hasCommit() && command.getLargeStep().getKind() != LargeStep.Kind.KIND_RENEW;
+    } else {
+      hasUnconfirmedReads = true;
+    }
+
+    largeStepTasks.forEach(process::execute);
+    largeStepTasks.clear();
+  }
+
+  /** Starts the periodic deletion of expired hash fields, unless it is already running. */
+  void reclaimFields() {
+    if (!isReclaiming) {
+      isReclaiming = true;
+      loops.all.getFirst().execute(this::tick);
+    }
+  }
+
+  private void tick() {
+    engine.reclaimFields();
+    loops.all.getFirst().after(1_000_000_000, this::tick);
+  }
+
+  Connection connect() {
+    return new Connection(false, false);
+  }
+
+  /** Opens a long-lived connection, which the client never half-closes. */
+  Connection connectLongLived(boolean readsStale) {
+    return new Connection(readsStale, true);
+  }
+
+  /** Opens a long-lived RESP3 connection with CLIENT TRACKING ON. */
+  Connection connectWithTracking() {
+    Connection connection = new Connection(clientRandom.nextBoolean(), true);
+    connection.version = RespVersion.RESP3;
+    TrackingMode mode =
+        new TrackingMode(
+            TrackingMode.Scope.ALL_READS,
+            new TreeSet<>(ByteString.unsignedLexicographicalComparator()),
+            false);
+    connection.loop.execute(() -> {
+      var _ = connection.session.tracking().turnOn(mode, null);
+    });
+    return connection;
+  }
+
+  /**
+   * Returns whether this balancer has the given keyspace notifications enabled. If not, starts
+   * enabling them for the cluster.
+   */
+  boolean ensureNotifications(EventFlags wanted) {
+    boolean isSet = engine.notifications().isSetTo(wanted);
+    if (!isSet && !isEnablingNotifications) {
+      isEnablingNotifications = true;
+      process.execute(() -> {
+        var _ =
+            engine.notifications().change(wanted).thenRun(() -> isEnablingNotifications = false);
+      });
+    }
+    return isSet;
+  }
+
+  /** Fails the pending pipelines after the balancer's process has ended. */
+  void breakConnections() {
+    List.copyOf(waiting).forEach(Connection::finish);
+  }
+
+  boolean isIdle() {
+    return engine.isIdle();
+  }
+
+  /**
+   * A client connection that sends one pipeline at a time. A pipeline may arrive in two pieces, hit
+   * a rate limit, or be followed by a half-close.
+   */
+  final class Connection implements SessionPeer {
+    private final SimulatedLoops.Loop loop;
+    private final RedisSession session;
+    private final boolean isLongLived;
+    private List<Reply> replies = new ArrayList<>();
+    private Consumer<List<Reply>> done = _ -> {};
+    private int expected;
+    private boolean inPipeline;
+    private RespVersion version = RespVersion.RESP2;
+    private boolean isClosed;
+
+    /** The out-of-band push messages received so far. */
+    final List<Reply> pushes = new ArrayList<>();
+
+    /** The number of pushes that arrived before the most recent reply. */
+    int pushesBeforeReply;
+
+    private Connection(boolean readsStale, boolean isLongLived) {
+      int index = clientRandom.nextInt(sessions.size());
+      this.loop = loops.all.get(index);
+      this.session =
+          new RedisSession(sessions.get(index), this, () -> KeyPermissions.ALL, readsStale);
+      this.isLongLived = isLongLived;
+    }
+
+    /**
+     * Sends a pipeline.
+     *
+     * @param onReplies receives the replies, which are fewer than the commands if the connection
+     *     breaks
+     */
+    void send(List<String> lines, Consumer<List<Reply>> onReplies) {
+      int splitAt =
+          clientRandom.nextInt(4) == 0 ? 1 + clientRandom.nextInt(lines.size()) : lines.size();
+      send(lines, splitAt, clientRandom.nextInt(MAX_GAP_NANOS), onReplies);
+    }
+
+    /** Sends the first {@code splitAt} commands immediately, and the rest after a delay. */
+    void send(List<String> lines, int splitAt, int gapNanos, Consumer<List<Reply>> onReplies) {
+      replies = new ArrayList<>();
+      done = onReplies;
+      if (isBroken()) {
+        finish();
+        return;
+      }
+      waiting.add(this);
+      expected = lines.size();
+
+      loop.execute(() -> {
+        inPipeline = false;
+        submit(lines.subList(0, splitAt));
+        if (splitAt < lines.size()) {
+          loop.after(gapNanos, () -> submit(lines.subList(splitAt, lines.size())));
+        } else if (!isLongLived && clientRandom.nextInt(10) == 0) {
+          loop.after(clientRandom.nextInt(MAX_HALF_CLOSE_DELAY_NANOS), session::endInput);
+        }
+      });
+    }
+
+    /**
+     * Sends a pipeline and passes on the text of its last reply, or an empty string if the
+     * connection breaks.
+     */
+    void sendForLastReply(List<String> lines, Consumer<String> onLastReply) {
+      send(
+          lines,
+          all -> {
+            String last = all.size() < lines.size() ? "" : RedisText.of(all.getLast());
+            world.trace().event(0, "redis", lines.size(), all.size(), last.hashCode());
+            onLastReply.accept(last);
+          });
+    }
+
+    boolean isBroken() {
+      return isClosed || process.hasEnded();
+    }
+
+    void close() {
+      isClosed = true;
+      loop.execute(session::close);
+      if (waiting.contains(this)) {
+        finish();
+      }
+    }
+
+    private void submit(List<String> lines) {
+      for (String line : lines) {
+        List<ByteString> arguments = RedisText.command(line);
+        session.submit(new PendingCommand(sessions.getFirst().table().find(arguments), arguments));
+        inPipeline = true;
+      }
+      session.advance();
+    }
+
+    private void finish() {
+      waiting.remove(this);
+      // Run the callback as a separate event, because the engine would swallow a violation that it
+      // throws.
+      world.timeline().after(0, () -> done.accept(replies));
+    }
+
+    @Override
+    public void reply(PendingCommand command) {
+      loop.requireCurrent();
+      replies.add(command.reply());
+      pushesBeforeReply = pushes.size();
+      if (replies.size() == expected && waiting.contains(this)) {
+        finish();
+      }
+    }
+
+    @Override
+    public boolean continuesPipeline() {
+      return inPipeline;
+    }
+
+    @Override
+    public @Nullable Reply admit(CommandSpec spec, PendingCommand command) {
+      loop.requireCurrent();
+      return hasFaults && spec.needsCluster() && clientRandom.nextInt(100) == 0
+          ? RATE_LIMITED
+          : null;
+    }
+
+    @Override
+    public RespVersion version() {
+      return version;
+    }
+
+    @Override
+    public boolean beginWaiting() {
+      loop.requireCurrent();
+      world.marks().hit(CoverageMark.REDIS_POP_WAITED);
+      return true;
+    }
+
+    @Override
+    public void endWaiting() {}
+
+    @Override
+    public void onDenied(ByteString key, boolean write) {}
+
+    @Override
+    public void push(Reply reply) {
+      loop.requireCurrent();
+      pushes.add(reply);
+    }
+
+    @Override
+    public long unreadBytes() {
+      return 0;
+    }
+
+    @Override
+    public void disconnect(Subscriber.DisconnectReason fault) {
+      loop.requireCurrent();
+      close();
+    }
+
+    @Override
+    public boolean isLocal(CommandSpec spec) {
+      return false;
+    }
+
+    @Override
+    public CompletableFuture<Reply> runLocal(CommandSpec spec, List<ByteString> command) {
+      throw new UnsupportedOperationException();
+    }
+  }
+
+  private record SingleThreadWorkers(Executor shortTasks) implements Workers {
+    @Override
+    public Executor longTasks() {
+      return shortTasks;
+    }
+
+    @Override
+    public void await(CompletableFuture<?> future) {
+      throw new UnsupportedOperationException("the workload has no script that waits");
+    }
+  }
+
+  private final class EngineObserver implements EngineEvents {
+    @Override
+    public void largeTransactionEnded(boolean succeeded, long nanos) {
+      if (succeeded && hasUnconfirmedReads) {
+        world.report(
+            new Violation(
+                "a large job confirms its locks", "no Commit or Renew followed its reads"));
+      }
+    }
+
+    @Override
+    public void conflict() {
+      world.marks().hit(CoverageMark.REDIS_CONFLICT);
+    }
+
+    @Override
+    public void batchYielded() {
+      world.marks().hit(CoverageMark.REDIS_YIELDED_TO_CLAIM);
+    }
+
+    @Override
+    public void batchSplit() {
+      world.marks().hit(CoverageMark.REDIS_BATCH_SPLIT);
+    }
+  }
+}

@@ -1,0 +1,111 @@
+package dev.flotilla.simulation.world;
+
+import dev.flotilla.raft.env.SimulatedDisk;
+import dev.flotilla.raft.env.SimulatedDisk.Operation;
+import java.io.IOException;
+
+/**
+ * Injects faults into a simulated host's disk operations. Faults are suspended while an invariant
+ * check reads the disk.
+ */
+public final class HostDiskFaults implements SimulatedDisk.Faults {
+  /**
+   * Signals a power loss in the middle of a disk operation. Extends {@link Error} so that the node
+   * does not catch it.
+   */
+  static final class PowerCut extends Error {
+    private static final long serialVersionUID = 1L;
+
+    PowerCut() {
+      super("power cut", null, false, false);
+    }
+  }
+
+  /**
+   * Caps the total fsync delay of one loop iteration or node start. Each is a single simulation
+   * event, so its delay cannot be shortened when the fault ends.
+   */
+  private static final long MAX_WAIT_NANOS = 10_000_000_000L;
+
+  private final Host host;
+  private long syncNanos;
+  private int operationsUntilPowerCut;
+  private int syncsUntilFailure;
+  private int readsUntilFailure;
+  private boolean suspended;
+
+  HostDiskFaults(Host host) {
+    this.host = host;
+  }
+
+  public void setSyncNanos(long nanos) {
+    syncNanos = nanos;
+  }
+
+  public long syncNanos() {
+    return syncNanos;
+  }
+
+  public boolean isSlow() {
+    return syncNanos > 0;
+  }
+
+  /** Cuts the power before the Nth write, sync, rename or delete from now, or never if N is 0. */
+  public void cutPowerAfter(int operations) {
+    operationsUntilPowerCut = operations;
+  }
+
+  public void failSyncAfter(int syncs) {
+    syncsUntilFailure = syncs;
+  }
+
+  public void failReadAfter(int reads) {
+    readsUntilFailure = reads;
+  }
+
+  void heal() {
+    syncNanos = 0;
+    operationsUntilPowerCut = 0;
+    syncsUntilFailure = 0;
+    readsUntilFailure = 0;
+  }
+
+  void setSuspended(boolean value) {
+    suspended = value;
+  }
+
+  @Override
+  public void before(Operation operation, String path) throws IOException {
+    if (suspended) {
+      return;
+    }
+    switch (operation) {
+      case WRITE, TRUNCATE, RENAME, DELETE, SYNC_DIRECTORY, CREATE -> maybeCutPower();
+      case SYNC -> {
+        maybeCutPower();
+        host.rollCalls.release();
+        if (syncNanos > 0 && host.clock().diskDelayNanos() < MAX_WAIT_NANOS) {
+          host.clock().addDiskDelay(syncNanos);
+        }
+        if (syncsUntilFailure > 0 && --syncsUntilFailure == 0) {
+          host.recordStorageFailure();
+          throw new IOException(path + ": input/output error on sync");
+        }
+      }
+      case READ -> {
+        if (readsUntilFailure > 0 && --readsUntilFailure == 0) {
+          host.recordStorageFailure();
+          throw new IOException(path + ": input/output error on read");
+        }
+      }
+      case OPEN, LIST, CREATE_DIRECTORY -> {}
+    }
+  }
+
+  private void maybeCutPower() {
+    if (operationsUntilPowerCut > 0 && --operationsUntilPowerCut == 0) {
+      host.losePowerDuringIo();
+      throw new PowerCut();
+    }
+  }
+}

@@ -1,0 +1,49 @@
+package dev.flotilla.transfer.live;
+
+import dev.flotilla.redis.view.CommandContext;
+import dev.flotilla.transfer.resp.RedisEndpoint;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * The Flotilla cluster as the source of a live export to Redis. Every balancer serves all keys at
+ * their current values, so the checks for a stale or incomplete source are disabled. The counters
+ * in INFO are ignored, because they include other keys too.
+ */
+public final class FlotillaSource extends RedisSource {
+  public static final SourceState STATE = new SourceState(Map.of("run_id", "any"), 0);
+
+  public FlotillaSource(RedisEndpoint server, RedisScope scope) {
+    super(server, scope);
+  }
+
+  @Override
+  SourceState state() {
+    return STATE;
+  }
+
+  @Override
+  List<Integer> databases(SourceState state) {
+    return scope.databasesBelow(CommandContext.DATABASES);
+  }
+
+  @Override
+  Optional<String> checkState(SourceState now) {
+    return Optional.empty();
+  }
+
+  @Override
+  Optional<String> checkScan(int database, long seen, SourceState before) {
+    return Optional.empty();
+  }
+
+  /**
+   * Runs DBSIZE on each database. A transaction is acknowledged before its locks are resolved, and
+   * DBSIZE waits for that resolution.
+   */
+  @Override
+  void awaitAcknowledgedWrites() {
+    databases(STATE).forEach(this::size);
+  }
+}

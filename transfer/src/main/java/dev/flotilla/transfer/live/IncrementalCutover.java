@@ -1,0 +1,150 @@
+package dev.flotilla.transfer.live;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.ToLongFunction;
+
+/**
+ * Completes a live Redis migration after the application's writers have stopped, by comparing only
+ * the keys that may have changed. Requires verified shards: all keys were compared earlier, and no
+ * change has been missed since.
+ */
+final class IncrementalCutover {
+  /**
+   * The minimum time to watch for writes. The comparison may take only milliseconds, too short to
+   * detect a writer that is still running.
+   */
+  private static final Duration MIN_OBSERVATION = Duration.ofMillis(500);
+
+  private static final int MAX_CONSUMER_GROUP_ROUNDS = 3;
+
+  /**
+   * The limit on repair rounds. Keys keep expiring, so a few extra rounds do not indicate an active
+   * writer.
+   */
+  private static final int MAX_REPAIR_ROUNDS = 8;
+
+  private final List<ChangeReplicator> shards;
+  private final MigrationHost host;
+  private boolean isStillWritten;
+
+  IncrementalCutover(List<ChangeReplicator> shards, MigrationHost host) {
+    this.shards = shards;
+    this.host = host;
+  }
+
+  /**
+   * Runs the cutover. The changes made before the writers stopped must already have been collected.
+   *
+   * @return the outcome, or empty if a comparison of all keys is needed
+   */
+  Optional<CutoverOutcome> run() throws InterruptedException {
+
+    long checkedBefore = sum(shard -> shard.dirty.checkedKeys());
+    for (ChangeReplicator shard : shards) {
+      shard.recheckFindings();
+    }
+    List<SourceState> states = inspectSources();
+    for (int round = 1; !isStillWritten; round++) {
+      long startNanos = host.nanoTime();
+      long rewrittenBefore = sum(shard -> shard.dirty.rewrittenKeys());
+      shards.forEach(ChangeReplicator::markStreamsWithGroups);
+      if (!repairAll()) {
+        return Optional.empty();
+      }
+      boolean foundNoDifference = sum(shard -> shard.dirty.rewrittenKeys()) == rewrittenBefore;
+      host.sleep(MIN_OBSERVATION.minusNanos(host.nanoTime() - startNanos));
+      collect();
+      if (!repairAll()) {
+        return Optional.empty();
+      }
+      List<SourceState> before = states;
+      states = inspectSources();
+      if (!mayHaveUnreportedWrites(before, states, round > 1 && foundNoDifference)) {
+        break;
+      }
+      isStillWritten |= round == MAX_CONSUMER_GROUP_ROUNDS;
+    }
+    List<Findings> findings = shards.stream().map(ChangeReplicator::findings).toList();
+    if (findings.stream().anyMatch(Findings::mayLackKeys)) {
+      return Optional.empty();
+    }
+    // No server counts keys by prefix, so with a prefix use the count from the last full
+    // comparison.
+    long counted =
+        shards.getFirst().copy.scope.prefix().isEmpty()
+            ? PassProgress.countKeys(shards)
+            : sum(shard -> shard.findings().keys);
+    return Optional.of(
+        new CutoverOutcome(
+            findings,
+            states,
+            counted,
+            sum(shard -> shard.dirty.checkedKeys()) - checkedBefore,
+            sum(shard -> shard.findings().repaired),
+            sum(ChangeReplicator::deletedKeys),
+            isStillWritten));
+  }
+
+  /**
+   * Repairs until no dirty key is left or an active writer is detected. Returns false if neither
+   * happens.
+   */
+  private boolean repairAll() throws InterruptedException {
+    for (int round = 0; round < MAX_REPAIR_ROUNDS && !isStillWritten && isVerified(); round++) {
+      for (ChangeReplicator shard : shards) {
+        shard.repair(true);
+      }
+      if (shards.stream().allMatch(shard -> shard.dirty.isEmpty())) {
+        return isVerified();
+      }
+      collect();
+    }
+    return isStillWritten;
+  }
+
+  private boolean isVerified() {
+    return shards.stream().allMatch(ChangeReplicator::isVerified);
+  }
+
+  private void collect() throws InterruptedException {
+    for (ChangeReplicator shard : shards) {
+      isStillWritten |= shard.collect(true);
+    }
+  }
+
+  private List<SourceState> inspectSources() throws InterruptedException {
+    List<SourceState> states = new ArrayList<>();
+    for (ChangeReplicator shard : shards) {
+      states.add(new KeyspacePass(shard.copy, shard.findings(), false).inspectSource());
+    }
+    return states;
+  }
+
+  /**
+   * Returns whether stream consumers may still be active. Consumers trigger no notifications, so
+   * the source's write counter must rule them out. If there is no counter, or it includes other
+   * keys, two reads of the consumer groups must agree instead.
+   */
+  private boolean mayHaveUnreportedWrites(
+      List<SourceState> before, List<SourceState> after, boolean readingsAgree) {
+    for (int i = 0; i < shards.size(); i++) {
+      SourceState current = after.get(i);
+      boolean isRuledOut =
+          current.hasWriteCounter()
+              ? !current.wasWrittenSince(before.get(i))
+                  || (readingsAgree && !shards.get(i).copy.scope.isUnfiltered())
+              : readingsAgree;
+      if (shards.get(i).hasUnreportedConsumers() && !isRuledOut) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private long sum(ToLongFunction<ChangeReplicator> count) {
+    return shards.stream().mapToLong(count).sum();
+  }
+}

@@ -1,0 +1,88 @@
+package dev.flotilla.transfer.live;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.transfer.resp.RedisLink;
+import dev.flotilla.transfer.resp.RedisReplies;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+
+/**
+ * Copies Redis function libraries during a live migration. Libraries belong to a whole server
+ * rather than to a database.
+ */
+final class LibraryCopier {
+  private final boolean replacesExisting;
+  private final Set<String> copied = new HashSet<>();
+
+  /**
+   * Creates a copier.
+   *
+   * @param replacesExisting whether a library that the target had before the migration may be
+   *     replaced
+   */
+  LibraryCopier(boolean replacesExisting) {
+    this.replacesExisting = replacesExisting;
+  }
+
+  /**
+   * Loads the source's libraries that the target lacks.
+   *
+   * @param shouldLoad false to report the missing libraries without loading them
+   * @return a description, with a reason, of each library that the target still lacks
+   */
+  List<String> copy(RedisLink source, SourceState state, RedisLink target, boolean shouldLoad) {
+    Reply listed = source.tryCall("FUNCTION", "LIST", "WITHCODE");
+    if (listed.equals(RedisLink.REPLY_TOO_LARGE)) {
+      return List.of("the libraries of functions: they are too large to be listed");
+    }
+    long functions = state.number("number_of_functions").orElse(0);
+    if (listed instanceof Reply.Failure && functions > 0) {
+      return List.of("%,d functions: this user may not run FUNCTION LIST".formatted(functions));
+    }
+    Map<String, ByteString> wanted = sources(listed);
+    Map<String, ByteString> present =
+        wanted.isEmpty() ? Map.of() : sources(target.tryCall("FUNCTION", "LIST", "WITHCODE"));
+    List<String> missing = new ArrayList<>();
+    for (Map.Entry<String, ByteString> library : wanted.entrySet()) {
+      String name = library.getKey();
+      String problem = null;
+      if (library.getValue().equals(present.get(name))) {
+        copied.add(name);
+      } else if (!shouldLoad) {
+        problem = "only a copy of all keys takes functions along";
+      } else if (present.containsKey(name) && !replacesExisting && !copied.contains(name)) {
+        problem = "another one has that name, which --overwrite replaces";
+      } else if (target.tryCall("FUNCTION", "LOAD", "REPLACE", library.getValue())
+          instanceof Reply.Failure refusal) {
+        problem = RedisReplies.text(refusal);
+      } else {
+        copied.add(name);
+      }
+      if (problem != null) {
+        missing.add("the library %s: %s".formatted(name, problem));
+      }
+    }
+    return missing;
+  }
+
+  /**
+   * Returns the code of each library by name, or an empty map if the server rejected FUNCTION LIST.
+   */
+  private static Map<String, ByteString> sources(Reply listed) {
+    Map<String, ByteString> sources = new TreeMap<>();
+    if (listed instanceof Reply.Array libraries) {
+      for (Reply library : libraries.items()) {
+        Map<String, Reply> fields = RedisReplies.fields(library);
+        sources.put(
+            RedisReplies.text(fields.getOrDefault("library_name", Reply.NULL)),
+            RedisReplies.bytes(fields.getOrDefault("library_code", Reply.NULL)));
+      }
+    }
+    return sources;
+  }
+}
