@@ -19,7 +19,7 @@
       <groupId>dev.flotilla</groupId>
       <artifactId>flotilla-client-core</artifactId>
     </dependency>
-    <!-- LuaJ runs the scripts. -->
+    <!-- LuaJ only compiles the scripts; this module has its own interpreter. -->
     <dependency>
       <groupId>org.luaj</groupId>
       <artifactId>luaj-jse</artifactId>
