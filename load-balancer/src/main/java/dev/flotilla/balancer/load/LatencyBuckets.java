@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.load;
 
+import java.util.Arrays;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 
@@ -40,6 +41,11 @@ public final class LatencyBuckets {
       bucket++;
     }
     return bucket;
+  }
+
+  /** Returns the sum of the per-bucket counts above a latency that is one of the bucket bounds. */
+  static double sumAbove(double[] operations, long boundNanos) {
+    return Arrays.stream(operations).skip(of(boundNanos) + 1L).sum();
   }
 
   static double boundSeconds(int bucket) {

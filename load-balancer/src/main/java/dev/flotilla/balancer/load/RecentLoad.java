@@ -7,6 +7,7 @@ import dev.flotilla.proto.load.v1.LoadKind;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 
 /**
  * The combined load of all balancers over the last few seconds, for the dashboard. Rates are per
@@ -37,5 +38,10 @@ public record RecentLoad(
 
   public Rates ofGroup(int id) {
     return byGroup.getOrDefault(id, NONE.total);
+  }
+
+  /** Returns the rate of the operations that took longer than one second. */
+  public double slowRate() {
+    return LatencyBuckets.sumAbove(latencies, TimeUnit.SECONDS.toNanos(1));
   }
 }

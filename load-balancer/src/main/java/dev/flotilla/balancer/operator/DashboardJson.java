@@ -201,6 +201,7 @@ record DashboardJson(KvService service, OperatorServices operator) {
   private static ObjectNode load(Traffic traffic) {
     ObjectNode json = operations(traffic.clientLoad().total());
     json.put("direct", rounded(traffic.clientLoad().direct(), 10));
+    json.put("slow", rounded(traffic.clientLoad().slowRate(), 100));
     return withLatency(json, traffic.clientLatency());
   }
 

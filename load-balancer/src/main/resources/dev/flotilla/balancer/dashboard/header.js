@@ -59,5 +59,6 @@ export class HeaderView {
     show(grafana, snapshot.grafana !== null);
     setAttr(grafana, 'href', snapshot.grafana ?? '#');
     show(byId('to-advice'), snapshot.findings.length > 0);
+    show(byId('to-slow'), snapshot.hasSlowOperations);
   }
 }

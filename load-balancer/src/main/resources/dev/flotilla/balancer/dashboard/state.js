@@ -12,6 +12,9 @@ const MOMENT_MILLIS = 5_000;
 /** Bounds the history even if snapshots arrive too fast. */
 const MAX_POINTS = 2 * HISTORY_SECONDS;
 
+/** The banner warns for this long after a slow operation, so that it does not flicker between two of them. */
+const SLOW_WARNING_MILLIS = 15_000;
+
 const MAX_GROUPS = 1024;
 const MAX_MEMBERS = 64;
 const MAX_FINDINGS = 100;
@@ -283,6 +286,7 @@ function load(raw) {
   return {
     rates: { reads: number(from.reads), writes: number(from.writes), direct: number(from.direct) },
     failed: number(from.failed),
+    slow: number(from.slow),
     latencyMicros:
       latency === null || typeof latency !== 'object'
         ? null
@@ -353,12 +357,15 @@ export class State {
   latency = new History(3);
   /** [{at, lost, endangered}]: names of the groups that took no writes, or had warnings. */
   moments = [];
+  /** The time of the newest sample in which an operation took over a second. */
+  #lastSlowAt = -Infinity;
 
   /** Replaces the history with the one that the balancer sends on connecting. */
   acceptPast(raw) {
     this.rates.clear();
     this.latency.clear();
     this.moments = [];
+    this.#lastSlowAt = -Infinity;
     for (const each of array(raw.moments, MAX_POINTS).map(object)) {
       const at = number(each.at) ?? 0;
       this.#pushTraffic(at, load(each.load));
@@ -369,14 +376,17 @@ export class State {
   /** Applies a raw snapshot. */
   accept(raw) {
     const snapshot = normalise(raw);
-    this.snapshot = snapshot;
     this.#pushTraffic(snapshot.at, snapshot.load);
+    this.snapshot = { ...snapshot, hasSlowOperations: snapshot.at - this.#lastSlowAt < SLOW_WARNING_MILLIS };
     const groups = (severity) =>
       snapshot.findings.filter((f) => f.severity === severity).flatMap((f) => [...f.groups]);
     this.#pushMoment(snapshot.at, groups('bad'), groups('warn'));
   }
 
-  #pushTraffic(atMillis, { rates, failed, latencyMicros }) {
+  #pushTraffic(atMillis, { rates, failed, slow, latencyMicros }) {
+    if (slow > 0) {
+      this.#lastSlowAt = atMillis;
+    }
     const at = atMillis / 1000;
     this.rates.push(at, [rates.reads, rates.writes, rates.direct, failed]);
     const l = latencyMicros ?? { p50: null, p99: null, p999: null };

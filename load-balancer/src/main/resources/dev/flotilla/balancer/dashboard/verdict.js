@@ -23,9 +23,12 @@ export function groupWord(group) {
  */
 export function verdict(snapshot) {
   const level = snapshot.findings[0]?.severity ?? 'ok';
-  if (level === 'ok' && snapshot.load.failed >= 0.05) {
-    const failed = rate(snapshot.load.failed);
-    return { level: 'warn', text: `${snapshot.conclusion} ${failed} operations per second fail.` };
+  const symptoms = [
+    snapshot.load.failed >= 0.05 ? `${rate(snapshot.load.failed)} operations per second fail.` : null,
+    snapshot.hasSlowOperations ? 'Some operations take over 1 s.' : null,
+  ].filter(Boolean);
+  if (level === 'ok' && symptoms.length > 0) {
+    return { level: 'warn', text: [snapshot.conclusion, ...symptoms].join(' ') };
   }
   return { level, text: snapshot.conclusion };
 }

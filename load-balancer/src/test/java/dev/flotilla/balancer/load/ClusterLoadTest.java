@@ -92,6 +92,21 @@ final class ClusterLoadTest {
   }
 
   @Test
+  void operationsOverOneSecondAreCountedEvenIfNoPercentileShowsThem() {
+    Supplier<RecentLoad> meter = one.load.meter();
+    for (int second = 0; second < 4; second++) {
+      send(one, 5_000, new FakeOperation("fast"));
+      send(one, 1, new FakeOperation("borderline").taking(1_000, LatencyPhase.READING));
+      send(two, 2, new FakeOperation("slow").taking(1_001, LatencyPhase.READING));
+      var _ = meter.get();
+      pass(1, one, two);
+    }
+
+    assertThat(meter.get().slowRate()).isEqualTo(2);
+    assertThat(RecentLoad.NONE.slowRate()).isZero();
+  }
+
+  @Test
   void aKeyThatIsHotOnlyAtBothBalancersTogetherIsNamedByEither() {
     Supplier<RecentLoad> meter = one.load.meter();
     for (int second = 0; second < 4; second++) {

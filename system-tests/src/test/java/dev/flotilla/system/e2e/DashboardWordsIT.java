@@ -58,6 +58,7 @@ final class DashboardWordsIT {
       assertThat(window.logErrors()).isEmpty();
 
       aSilentNodeIsDownAndATroubledOneHasNoScore(browser);
+      theBannerWarnsForSomeSecondsAfterASlowOperation(browser);
     } finally {
       browser.quit();
     }
@@ -85,6 +86,24 @@ final class DashboardWordsIT {
         .isEqualTo(
             List.of(
                 "down 0", "down –", "troubled –", "healthy 100", "2 down, 1 troubled, 1 healthy"));
+  }
+
+  private static void theBannerWarnsForSomeSecondsAfterASlowOperation(ChromeDriver browser) {
+    Object shown =
+        browser.executeScript(
+            """
+            return Promise.all([import('/ui/state.js'), import('/ui/verdict.js')]).then(([{ State }, { verdict }]) => {
+              const state = new State();
+              return [[1000, 0], [2000, 0.2], [16000, 0], [17000, 0]].map(([at, slow]) => {
+                state.accept({ at, conclusion: 'Healthy.', load: { slow } });
+                const { level, text } = verdict(state.snapshot);
+                return `${level}: ${text}`;
+              });
+            });
+            """);
+
+    String warning = "warn: Healthy. Some operations take over 1 s.";
+    assertThat(shown).isEqualTo(List.of("ok: Healthy.", warning, warning, "ok: Healthy."));
   }
 
   private static void awaitRows(DashboardWindow window, String selector, String... rows) {

@@ -300,6 +300,7 @@ final class PlantedCausesIT {
     cluster.stop("n3");
     try (Sender _ = cluster.pipelines(1, 100, () -> List.of(command("INCR", key)))) {
       assertSlow(key, "redis", "leader", "waiting for a leader of g2");
+      eventually(() -> assertThat(text("#to-slow:not([hidden])")).isEqualTo("Slow operations"));
       assertThat(Accessibility.tooFaint(browser)).isEmpty();
       window.picture("load-slow");
       window.resize(375, 800);
