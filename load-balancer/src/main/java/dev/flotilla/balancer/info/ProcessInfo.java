@@ -52,7 +52,8 @@ public final class ProcessInfo {
     }
   }
 
-  OptionalLong residentBytes() {
+  /** Returns the resident set size, or empty on systems other than Linux. */
+  public OptionalLong residentBytes() {
     Matcher resident = RESIDENT.matcher(read("status"));
     return resident.find()
         ? OptionalLong.of(Long.parseLong(resident.group(1)) << 10)

@@ -7,6 +7,7 @@ import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.health.HealthSummary;
 import dev.flotilla.control.operations.Overview;
 import dev.flotilla.control.operations.PlacementReport;
+import dev.flotilla.proto.health.v1.ProcessUsage;
 import dev.flotilla.proto.level.Levels;
 import java.util.List;
 import tools.jackson.databind.node.ArrayNode;
@@ -51,6 +52,11 @@ final class MaintenanceJson {
             .put("leaders", node.leaders())
             .put("diskFreeBytes", node.diskFreeBytes());
     node.groups().forEach(json.putArray("groups")::add);
+    snapshot
+        .cluster()
+        .node(node.id())
+        .filter(ClusterView.Node::answers)
+        .ifPresent(polled -> addUsage(json, polled.status().getHealth().getProcess()));
     HealthSummary health = node.health();
     if (health != null) {
       HealthSummary shown =
@@ -70,6 +76,16 @@ final class MaintenanceJson {
       adminStates.add("restarting");
     }
     return json;
+  }
+
+  /** Adds the CPU and memory use that a node has reported. Older releases report neither. */
+  private static void addUsage(ObjectNode json, ProcessUsage usage) {
+    if (usage.hasCpuCores()) {
+      json.put("cpuCores", usage.getCpuCores());
+    }
+    if (usage.hasResidentBytes()) {
+      json.put("residentBytes", usage.getResidentBytes());
+    }
   }
 
   private static ObjectNode placement(PlacementReport report) {

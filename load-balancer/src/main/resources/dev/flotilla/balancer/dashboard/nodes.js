@@ -1,7 +1,7 @@
 // The table of nodes with their health, and its summary on the overview.
 
 import { byId, h, icon, reconcile, setAttr, setIcon, setText, show } from './dom.js';
-import { integer, list, NONE, size } from './format.js';
+import { integer, list, NONE, percent, size } from './format.js';
 import { bySite, siteName } from './sites.js';
 
 /** Worst first. Any other state counts as a warning. */
@@ -18,6 +18,8 @@ const COLUMNS = [
   ['Score', 'number'],
   ['Replicas', 'part'],
   ['Leads', 'number'],
+  ['CPU', 'number'],
+  ['Memory', 'number'],
   ['Disk free', 'number'],
   ['Reason', 'problem'],
 ];
@@ -55,12 +57,12 @@ function row({ name }) {
   const mark = icon('ok');
   const words = h('span');
   const address = h('span', { class: 'node-address' });
-  const [, zone, state, score, replicas, leads, disk, reason] = COLUMNS.map(([label, kind]) =>
+  const [, zone, state, score, replicas, leads, cpu, memory, disk, reason] = COLUMNS.map(([label, kind]) =>
     h('td', { role: 'cell', class: kind, 'data-label': label }),
   );
   state.append(h('span', { class: 'role' }, mark, words));
   const head = h('th', { scope: 'row', role: 'rowheader', class: 'node' }, h('span', { class: 'node-name', text: name }), address);
-  const root = h('tr', { role: 'row', 'data-testid': 'node-row', 'data-node': name }, head, zone, state, score, replicas, leads, disk, reason);
+  const root = h('tr', { role: 'row', 'data-testid': 'node-row', 'data-node': name }, head, zone, state, score, replicas, leads, cpu, memory, disk, reason);
 
   function update(now) {
     setAttr(root, 'data-level', nodeLevel(now));
@@ -75,6 +77,8 @@ function row({ name }) {
     setText(replicas, now.groups.length === 0 ? 'none' : list(now.groups, 5));
     setAttr(replicas, 'title', list(now.groups, 40));
     setText(leads, now.answers ? integer(now.leaders) : NONE);
+    setText(cpu, percent(now.cpuCores));
+    setText(memory, size(now.residentBytes));
     setText(disk, now.answers ? size(now.diskFreeBytes) : NONE);
     setText(reason, now.reason ?? '');
     setAttr(reason, 'data-empty', now.reason === null ? 'yes' : null);

@@ -148,6 +148,8 @@ function node(raw) {
     orders: texts(from.orders),
     groups: texts(from.groups),
     leaders: number(from.leaders),
+    cpuCores: number(from.cpuCores),
+    residentBytes: number(from.residentBytes),
     diskFreeBytes: number(from.diskFreeBytes),
   };
 }

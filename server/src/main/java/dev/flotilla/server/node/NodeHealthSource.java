@@ -1,5 +1,7 @@
 package dev.flotilla.server.node;
 
+import com.sun.management.OperatingSystemMXBean;
+import dev.flotilla.balancer.info.ProcessInfo;
 import dev.flotilla.client.connection.ThreadTimer;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.control.cluster.GrpcHeartbeats;
@@ -32,6 +34,7 @@ final class NodeHealthSource implements HealthSource, AutoCloseable {
   private final GrpcHeartbeats heartbeats;
   private final HealthReporter reporter;
   private final HotSlotDetector hotSlots;
+  private final ProcessSampler process;
   private final LoadAggregator loadAggregator = new LoadAggregator(System::nanoTime);
   private final DirectRequestCounter directRequests;
 
@@ -46,6 +49,9 @@ final class NodeHealthSource implements HealthSource, AutoCloseable {
     RouterEnvironment environment =
         new RouterEnvironment(System::nanoTime, timer, new SplittableRandom());
     hotSlots = new HotSlotDetector(machines::takeBusiestSlots, environment);
+    process =
+        new ProcessSampler(
+            NodeHealthSource::processCpuNanos, new ProcessInfo()::residentBytes, environment);
     directRequests =
         new DirectRequestCounter(layout.current().config().meta().id(), System::nanoTime);
     reporter =
@@ -58,16 +64,24 @@ final class NodeHealthSource implements HealthSource, AutoCloseable {
             HealthSettings.DEFAULT);
     reporter.start();
     hotSlots.start();
+    process.start();
+  }
+
+  private static long processCpuNanos() {
+    return ManagementFactory.getOperatingSystemMXBean() instanceof OperatingSystemMXBean system
+        ? system.getProcessCpuTime()
+        : -1;
   }
 
   @Override
   public Optional<HealthReport> report() {
-    return Optional.of(
+    HealthReport.Builder report =
         reporter.report().toBuilder()
             .addAllHotSlots(hotSlots.hotSlots())
             .addAllHotSlotsOfBalancers(loadAggregator.hotSlots())
-            .setDirectRequestsPerSecond((float) directRequests.perSecond())
-            .build());
+            .setDirectRequestsPerSecond((float) directRequests.perSecond());
+    process.latest().ifPresent(report::setProcess);
+    return Optional.of(report.build());
   }
 
   HotSlotDetector hotSlots() {

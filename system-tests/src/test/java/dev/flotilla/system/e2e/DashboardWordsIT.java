@@ -57,6 +57,7 @@ final class DashboardWordsIT {
                   browser.findElement(By.id("locate-result")).getDomAttribute("data-slot")));
       assertThat(window.logErrors()).isEmpty();
 
+      aNodeShowsItsCpuAndMemoryUse(window);
       aSilentNodeIsDownAndATroubledOneHasNoScore(browser);
       theBannerWarnsForSomeSecondsAfterASlowOperation(browser);
     } finally {
@@ -104,6 +105,15 @@ final class DashboardWordsIT {
 
     String warning = "warn: Healthy. Some operations take over 1 s.";
     assertThat(shown).isEqualTo(List.of("ok: Healthy.", warning, warning, "ok: Healthy."));
+  }
+
+  private static void aNodeShowsItsCpuAndMemoryUse(DashboardWindow window) {
+    window.open("nodes");
+    await()
+        .atMost(TIMEOUT)
+        .untilAsserted(() ->
+            assertThat(window.rows("#node-rows tr").toString())
+                .containsPattern("\\|[0-9.]+ %\\|[0-9.]+ [MG]iB\\|"));
   }
 
   private static void awaitRows(DashboardWindow window, String selector, String... rows) {
