@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.load;
 
+import com.google.protobuf.ByteString;
 import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.control.load.LoadTable;
 import dev.flotilla.control.load.LoadTable.Sums;
@@ -92,10 +93,18 @@ final class LoadCounter implements OperationListener {
     long received = operation.receivedBytes();
     long sent = operation.sentBytes();
     long nanos = Math.max(0, operation.nanos());
+    Map<ByteString, Long> scriptReads = operation.scriptReads();
+    String script = scriptReads.isEmpty() ? null : operation.script();
     Stripe stripe = Thread.currentThread().isVirtual() ? stripes[0] : threadStripe.get();
     synchronized (stripe) {
       stripe.counts[operation.protocol().ordinal()].count(operation, received, sent, nanos);
       stripe.samples.offer(operation, received + sent, nanos);
+      if (!scriptReads.isEmpty()) {
+        scriptReads.forEach((key, bytes) -> {
+          stripe.counts[operation.protocol().ordinal()].countScriptRead(operation, bytes);
+          stripe.samples.offerScriptRead(operation, script, key, bytes);
+        });
+      }
     }
   }
 

@@ -1,6 +1,7 @@
 package dev.flotilla.balancer.load;
 
 import com.google.protobuf.ByteString;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -93,6 +94,14 @@ public interface OperationRecord {
 
   /** Returns the approximate size of the response. */
   long sentBytes();
+
+  /**
+   * Returns the approximate bytes that the operation's scripts read, by stored key. A script may
+   * read keys that the operation does not declare.
+   */
+  default Map<ByteString, Long> scriptReads() {
+    return Map.of();
+  }
 
   OperationOutcome outcome();
 

@@ -12,6 +12,7 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,6 +50,9 @@ final class OperationSamples {
     @Nullable String script;
     OperationOutcome outcome = OperationOutcome.OK;
     boolean writes;
+
+    /** Whether the sample holds bytes that a script read, and not a further operation. */
+    boolean isScriptRead;
 
     /** The number of keys among which the operation's bytes and time are divided. */
     int keyCount;
@@ -99,27 +103,59 @@ final class OperationSamples {
     for (int index = 0; index < keys; index++) {
       if ((random() & (stride - 1)) < importance) {
         script = script == null ? operation.script() : script;
-        Sample sample = keep(operation, index);
+        Sample sample =
+            operation.keyCount() == 0
+                ? keep(operation, ByteString.EMPTY, ByteString.EMPTY)
+                : keep(operation, operation.keyPrefix(), operation.key(index));
+        sample.isScriptRead = false;
         sample.script = script;
         sample.keyCount = keys;
         sample.bytes = bytes;
         sample.nanos = nanos;
         sample.importance = importance;
-        while (this.size == CAPACITY || heldBytes > MAX_HELD_BYTES) {
-          halve();
-        }
+        halveWhileFull();
       }
     }
   }
 
-  private Sample keep(OperationRecord operation, int index) {
+  /** Offers the bytes that a script read from one key. The operation is offered separately. */
+  void offerScriptRead(
+      OperationRecord operation, @Nullable String script, ByteString storedKey, long bytes) {
+    long importance = 1 + (bytes >>> 12);
+    if ((random() & (stride - 1)) < importance) {
+      Sample sample = keep(operation, ByteString.EMPTY, storedKey);
+      sample.isScriptRead = true;
+      sample.keyAlreadyCounted = declares(operation, storedKey);
+      sample.script = script;
+      sample.keyCount = 1;
+      sample.bytes = bytes;
+      sample.nanos = 0;
+      sample.importance = importance;
+      halveWhileFull();
+    }
+  }
+
+  private static boolean declares(OperationRecord operation, ByteString storedKey) {
+    if (!storedKey.startsWith(operation.keyPrefix())) {
+      return false;
+    }
+    ByteString key = storedKey.substring(operation.keyPrefix().size());
+    return IntStream.range(0, operation.keyCount()).anyMatch(i -> operation.key(i).equals(key));
+  }
+
+  private void halveWhileFull() {
+    while (size == CAPACITY || heldBytes > MAX_HELD_BYTES) {
+      halve();
+    }
+  }
+
+  private Sample keep(OperationRecord operation, ByteString prefix, ByteString key) {
     if (size == samples.size()) {
       samples.add(new Sample());
     }
     Sample sample = samples.get(size++);
-    ByteString key = operation.keyCount() == 0 ? ByteString.EMPTY : operation.key(index);
     String user = operation.user();
-    sample.prefix = operation.keyCount() == 0 ? ByteString.EMPTY : operation.keyPrefix();
+    sample.prefix = prefix;
     sample.key = key.size() > MAX_KEY_BYTES ? LoadTable.truncateName(key) : key;
     sample.keyspace = operation.keyspace();
     sample.keyAlreadyCounted = operation.keysAlreadyCounted();
@@ -166,10 +202,11 @@ final class OperationSamples {
     for (Sample sample : samples.subList(0, size)) {
       double weight = Math.max(1, (double) stride / sample.importance);
       double share = weight / sample.keyCount;
+      double operations = sample.isScriptRead ? 0 : share;
       Map<String, Sums> callers = sample.loggedIn ? users : addresses;
-      add(callers.computeIfAbsent(sample.caller, _ -> new Sums()), sample, share, share);
+      add(callers.computeIfAbsent(sample.caller, _ -> new Sums()), sample, operations, share);
       if (sample.script != null) {
-        add(scripts.computeIfAbsent(sample.script, _ -> new Sums()), sample, share, share);
+        add(scripts.computeIfAbsent(sample.script, _ -> new Sums()), sample, operations, share);
       }
       ByteString name = sample.prefix.concat(sample.key);
       if (!name.isEmpty()) {
@@ -178,11 +215,12 @@ final class OperationSamples {
         add(key.sums, sample, calls, share);
         key.isSignificant = key.isSeen || weight == 1;
         key.isSeen = true;
+        double declaredCalls = sample.isScriptRead ? 0 : calls;
         if (sample.keyspace == OperationRecord.SHARDED) {
-          slotCalls[key.slot] += (float) calls;
+          slotCalls[key.slot] += (float) declaredCalls;
         }
         int group = key.slot < 0 ? sample.keyspace : slots.groupOf(key.slot);
-        add(groups.computeIfAbsent(group, _ -> new Sums()), sample, calls, share);
+        add(groups.computeIfAbsent(group, _ -> new Sums()), sample, declaredCalls, share);
       }
       sample.clearReferences();
     }

@@ -51,6 +51,11 @@ final class ProtocolCounts {
     sentBytes += sent;
   }
 
+  /** Adds bytes that a script read to its command, but not to the bytes received or sent. */
+  void countScriptRead(OperationRecord operation, long bytes) {
+    countsOf(operation.command()).bytes += bytes;
+  }
+
   void add(ProtocolCounts other) {
     other.commands.forEach((command, from) -> {
       Counts to = countsOf(command);

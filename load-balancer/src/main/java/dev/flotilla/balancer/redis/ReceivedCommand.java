@@ -19,6 +19,7 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -233,6 +234,12 @@ final class ReceivedCommand extends PendingCommand implements OperationRecord {
   @Override
   public long sentBytes() {
     return reply instanceof Reply.Bulk bulk ? bulk.value().size() : sentBytes;
+  }
+
+  @Override
+  public Map<ByteString, Long> scriptReads() {
+    JobResult result = result();
+    return result == null ? Map.of() : result.scriptReads();
   }
 
   @Override

@@ -1766,7 +1766,7 @@ components:
         writes: {type: number, description: Of the calls.}
         failed: {type: number, description: Calls that the cluster could not serve.}
         rejected: {type: number, description: "Calls that were invalid, not allowed or beyond a limit."}
-        bytes: {type: integer, format: int64, description: Of requests and answers.}
+        bytes: {type: integer, format: int64, description: "The size of requests and responses, plus the data that scripts read."}
         millis: {type: number, description: The time of all calls together.}
         meanMicros: {type: integer, format: int64}
     NamedLoad:

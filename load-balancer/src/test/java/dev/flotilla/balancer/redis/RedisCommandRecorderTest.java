@@ -3,15 +3,21 @@ package dev.flotilla.balancer.redis;
 import static dev.flotilla.balancer.redis.TestRedisPort.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
+import dev.flotilla.balancer.access.Permissions;
 import dev.flotilla.balancer.load.RecordedLines;
 import dev.flotilla.client.routing.LatencyPhase;
 import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.control.load.TopReport;
 import dev.flotilla.testing.RespSocket;
 import java.io.IOException;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class RedisCommandRecorderTest {
   private final TestRedisPort port = new TestRedisPort();
@@ -56,6 +62,28 @@ final class RedisCommandRecorderTest {
     assertThat(recorded.lines.get(1))
         .matches("redis eval .redis/0/a. write \\w+ [A-Z]+[0-9a-f]{40}")
         .doesNotContain("SECRET");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"0", "1 large", "2 other large"})
+  void theBytesThatAScriptReadsCountForTheKeyThatHoldsThem(String declaredKeys) throws IOException {
+    port.large = ByteString.copyFrom(new byte[1 << 20]);
+    String script = "redis.call('GET','large')".repeat(3) + "return(1)";
+    RespSocket client = port.connect();
+    RecordedLines recorded = RecordedLines.of(port.gate());
+
+    assertThat(client.call("EVAL " + script + " " + declaredKeys)).isEqualTo(":1");
+    await(() -> !recorded.lines.isEmpty());
+    port.lone().passSecond();
+
+    TopReport top = port.lone().load.top(Permissions.ALL, 5).join();
+    TopReport.Key largest = top.keysByBytes().getFirst();
+    assertThat(largest.name().key()).isEqualTo("redis/0/large");
+    assertThat(List.of(largest.rates(), top.scripts().getFirst().rates(), top.total()))
+        .allSatisfy(rates -> {
+          assertThat(rates.calls()).isEqualTo(1);
+          assertThat(rates.bytes()).isBetween(3L << 20, (3L << 20) + 1_000);
+        });
   }
 
   @Test

@@ -27,6 +27,9 @@ final class JobAccess {
   boolean countsLookups;
   long bytesTouched;
 
+  /** The bytes that the job's scripts have read, or null if the job runs no script. */
+  final @Nullable ScriptReads scriptReads;
+
   private final BatchWorkspace workspace;
   private final JobResult result;
 
@@ -38,6 +41,7 @@ final class JobAccess {
   JobAccess(BatchWorkspace workspace, Job job) {
     this.workspace = workspace;
     this.result = job.result;
+    this.scriptReads = job.runsScript ? new ScriptReads() : null;
     boolean notifies = workspace.context.notifications.wantsNotes() && job.mayWrite();
     this.trace =
         notifies || job.source.tracksKeys || job.source.isReclaimer

@@ -259,6 +259,9 @@ final class JobContext extends DatabaseView implements CommandContext {
     try {
       long bytesBefore = access.bytesTouched;
       Reply reply = invoke(spec, arguments, null);
+      if (access.scriptReads != null) {
+        access.scriptReads.add(prefix, spec, arguments, reply);
+      }
       if (predictor != null && workspace.commandHasMissed()) {
         return workspace.mayPredict() ? predictor.predict(spec.name(), arguments, reply) : reply;
       }

@@ -48,6 +48,7 @@ public final class JobResult {
   Map<ByteString, Long> revisions = Map.of();
   Map<ByteString, Long> keysRead = Map.of();
   Map<ByteString, Long> keysChanged = Map.of();
+  Map<ByteString, Long> scriptReads = Map.of();
   @Nullable LimitExceeded exceeded;
   @Nullable Access denial;
   @Nullable Blocked blocked;
@@ -113,5 +114,10 @@ public final class JobResult {
    */
   public Map<ByteString, Long> keysChanged() {
     return keysChanged;
+  }
+
+  /** Returns the approximate bytes that the job's scripts read from their most heavily read keys. */
+  public Map<ByteString, Long> scriptReads() {
+    return scriptReads;
   }
 }

@@ -97,6 +97,9 @@ final class LaneRun {
       result.exceeded = e instanceof LimitExceeded limit ? limit : null;
       result.reply = handleFailure(e);
     }
+    if (access.scriptReads != null) {
+      result.scriptReads = access.scriptReads.largest();
+    }
     workspace.endJob(job);
   }
 
