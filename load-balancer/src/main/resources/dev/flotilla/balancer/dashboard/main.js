@@ -162,7 +162,7 @@ function showPage(page, entered) {
   } else if (reports.has(page) && hasLevel('observe')) {
     reports.get(page).enter();
   } else if (page === 'sizes') {
-    sizes.enter();
+    sizes.enter(entered);
   } else if (page === 'etcd' && entered) {
     keyspace.enter();
   } else if (page === 'access' && entered) {

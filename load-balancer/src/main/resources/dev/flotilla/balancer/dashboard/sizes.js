@@ -3,7 +3,8 @@
 import { keyLabel, textOf, utf8 } from './bytes.js';
 import { byId, h, setAttr, setText, show } from './dom.js';
 import { typeName } from './elements.js';
-import { count, integer, percent, size } from './format.js';
+import { count, integer, NONE, percent, size } from './format.js';
+import { growthOfOthers, growthSummary, growthUnder, signedSize } from './growth.js';
 import { describe } from './http.js';
 import { pathLinks } from './keylist.js';
 import { drawTable } from './pager.js';
@@ -16,16 +17,29 @@ const LARGEST_KEYS = 20;
 const COLOURS = 5;
 /** A smaller share would be a tile that nobody can see. */
 const MIN_TILE_SHARE = 0.0005;
+/** A level does not branch if one prefix has this share of its bytes. The margin allows for a few stray keys. */
+const DOMINANT_SHARE = 0.99;
+/** Each skipped level costs one more scan of the keys. */
+const MAX_SKIPPED_LEVELS = 4;
+/** The pause before the second scan, which measures the growth. */
+const GROWTH_PAUSE_MILLIS = 5_000;
 
 const depthOfAddress = () => Number(/^[23]$/.exec(textOf(parameter('depth')))?.[0] ?? 1);
 const addressOf = (prefix, depth) => address('sizes', { prefix, depth: depth === 1 ? null : utf8(String(depth)) });
 
 /** The folders, and what lies outside them. Pure. */
-function rowsOf({ folders, otherFolders, direct }, prefix) {
+function rowsOf(sums, prefix) {
+  const { folders, otherFolders, direct } = sums;
   return [
-    ...folders.map((folder, i) => ({ ...folder, label: keyLabel(folder.name.subarray(prefix.length)), href: addressOf(folder.name, 1), colour: (i % COLOURS) + 1 })),
-    { ...otherFolders, label: 'Other folders', href: null, exact: true },
-    { ...direct, label: 'Keys in no folder', href: null, exact: true },
+    ...folders.map((folder, i) => ({
+      ...folder,
+      label: keyLabel(folder.name.subarray(prefix.length)),
+      href: addressOf(folder.name, 1),
+      colour: (i % COLOURS) + 1,
+      growth: (later) => growthUnder(sums, later, folder.name),
+    })),
+    { ...otherFolders, label: 'Other folders', href: null, exact: true, growth: (later) => growthOfOthers(sums, later) },
+    { ...direct, label: 'Keys in no folder', href: null, exact: true, growth: (later) => later.direct.bytes - direct.bytes },
   ].filter((row) => row.keys > 0);
 }
 
@@ -74,6 +88,7 @@ function draw(sums, prefix) {
   const folderColumns = {
     Folder: named,
     Bytes: (row) => atLeast(row, size(row.bytes)),
+    Growth: () => NONE,
     Share: (row) => share(row.bytes / sums.bytes, row.colour),
     Keys: (row) => atLeast(row, integer(row.keys)),
     'With TTL': (row) => atLeast(row, integer(row.keysWithTtl)),
@@ -85,6 +100,30 @@ function draw(sums, prefix) {
     Bytes: (key) => size(key.bytes),
   };
   drawTable(byId('sizes-largest'), keyColumns, sums.largest);
+}
+
+/**
+ * Scans the keys a second time, and fills in the column Growth. Scans put load on the nodes, so they are not repeated further.
+ *
+ * @param startedAt the time at which the first scan began
+ */
+async function measureGrowth(query, before, startedAt, signal) {
+  const note = byId('sizes-growth');
+  setText(note, 'Measuring growth…');
+  await new Promise((resolve) => setTimeout(resolve, GROWTH_PAUSE_MILLIS));
+  const elapsedMillis = window.performance.now() - startedAt;
+  // The higher limit also finds the listed prefixes that others have overtaken.
+  const after = await countSizes({ ...query, limit: 10 * FOLDERS, largest: 0 }, signal).catch((failure) => failure);
+  if (signal.aborted) {
+    return;
+  }
+  if (after instanceof Error) {
+    setText(note, `The growth is unknown. ${describe(after)}`);
+    return;
+  }
+  const cells = byId('sizes-folders').querySelectorAll('[data-label=Growth]');
+  rowsOf(before, query.prefix).forEach((row, i) => setText(cells[i], signedSize(row.growth(after))));
+  setText(note, `${growthSummary(before, after, elapsedMillis)} Press Count to measure again.`);
 }
 
 function tell(text, mark = null) {
@@ -116,8 +155,16 @@ export class SizesView {
     this.#counting?.abort();
   }
 
-  /** Counts what the address names. */
-  async enter() {
+  /**
+   * Counts the keys under the prefix in the address.
+   *
+   * @param isOpening whether the user comes from another page; an address without parameters then leads to the first level that branches
+   */
+  enter(isOpening) {
+    return this.#count(isOpening && location.search === '' ? MAX_SKIPPED_LEVELS : 0);
+  }
+
+  async #count(skippableLevels) {
     this.leave();
     this.#counting = new AbortController();
     const { signal } = this.#counting;
@@ -133,17 +180,29 @@ export class SizesView {
     }
     ['sizes-map', 'sizes-tables', 'sizes-progress'].forEach((id) => show(byId(id), false));
     tell('Reading…');
+    setText(byId('sizes-growth'), '');
 
-    const sums = await countSizes({ prefix, depth, limit: FOLDERS, largest: LARGEST_KEYS }, signal, showProgress).catch((failure) => failure);
+    const query = { prefix, depth, limit: FOLDERS, largest: LARGEST_KEYS };
+    const startedAt = window.performance.now();
+    const sums = await countSizes(query, signal, showProgress).catch((failure) => failure);
     if (signal.aborted) {
       return;
     }
     show(byId('sizes-progress'), false);
     if (sums instanceof Error) {
       tell(describe(sums), 'bad');
-    } else {
-      draw(sums, prefix);
-      tell(summary(sums, prefix));
+      return;
+    }
+    const dominant = sums.folders.find((folder) => folder.keys > 1 && folder.bytes >= DOMINANT_SHARE * sums.bytes);
+    if (skippableLevels > 0 && dominant !== undefined) {
+      history.replaceState(null, '', addressOf(dominant.name, 1));
+      await this.#count(skippableLevels - 1);
+      return;
+    }
+    draw(sums, prefix);
+    tell(summary(sums, prefix));
+    if (sums.keys > 0) {
+      await measureGrowth(query, sums, startedAt, signal);
     }
   }
 }

@@ -57,6 +57,7 @@ final class DashboardWordsIT {
                   browser.findElement(By.id("locate-result")).getDomAttribute("data-slot")));
       assertThat(window.logErrors()).isEmpty();
 
+      sizesOpenOnTheFirstLevelThatBranches(window);
       aNodeShowsItsCpuAndMemoryUse(window);
       aSilentNodeIsDownAndATroubledOneHasNoScore(browser);
       theBannerWarnsForSomeSecondsAfterASlowOperation(browser);
@@ -114,6 +115,16 @@ final class DashboardWordsIT {
         .untilAsserted(() ->
             assertThat(window.rows("#node-rows tr").toString())
                 .containsPattern("\\|[0-9.]+ %\\|[0-9.]+ [MG]iB\\|"));
+  }
+
+  private static void sizesOpenOnTheFirstLevelThatBranches(DashboardWindow window) {
+    window.open("sizes");
+    assertThat(window.rows("#sizes-folders a"))
+        .containsExactlyInAnyOrder("0/", "1/", "12/", "2/", "3/");
+
+    window.click("#sizes-path a");
+    window.awaitAnswers();
+    assertThat(window.rows("#sizes-folders a")).containsExactly("redis/");
   }
 
   private static void awaitRows(DashboardWindow window, String selector, String... rows) {

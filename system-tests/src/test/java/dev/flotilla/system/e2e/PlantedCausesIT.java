@@ -271,6 +271,8 @@ final class PlantedCausesIT {
               .endsWith("debug:"));
       browser.get(cluster.url(0) + "/ui/sizes?prefix=redis/0/");
       eventually(() -> assertThat(text("#sizes-folders tbody td")).isEqualTo("debug:"));
+      eventually(() -> assertThat(text("#sizes-growth")).contains("redis/0/debug: grew most"));
+      assertThat(text("#sizes-folders [data-label=Growth]")).startsWith("+");
     }
   }
 
