@@ -7,12 +7,12 @@ import { quorumsAtStake } from './verdict.js';
 const FAULT = {
   kill: {
     verb: 'Kill',
-    text: (node) => `The process of ${node} ends at once, as with kill -9.`,
+    text: (node) => `The process of ${node} ends immediately, as with kill -9.`,
     stopsNode: true,
   },
   pause: {
     verb: 'Pause',
-    text: (node) => `The process of ${node} stops answering until it is resumed.`,
+    text: (node) => `The process of ${node} stops responding until it is resumed.`,
     stopsNode: true,
   },
   resume: {
@@ -27,7 +27,7 @@ const FAULT = {
   },
 };
 
-const OLD = 'The page shows old data; the cluster may have changed.';
+const OLD = 'The page shows stale data; the cluster may have changed.';
 const CHANGED = 'The cluster has changed while this question was open.';
 
 /** The text of the confirmation dialog for a fault. Pure. */

@@ -61,7 +61,7 @@ export class BackupsView {
     const targets = backup?.targets ?? [];
     show(byId('backups'), targets.length > 0);
     show(byId('no-backups'), targets.length === 0);
-    setText(byId('no-backups-title'), backup === null ? 'This cluster has no backup yet' : 'No node tells of a target at the moment');
+    setText(byId('no-backups-title'), backup === null ? 'This cluster has no backup yet' : 'No node currently reports a backup target');
     reconcile(byId('backup-targets'), targets, (target) => target.name, item);
   }
 }

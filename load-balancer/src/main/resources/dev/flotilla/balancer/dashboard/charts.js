@@ -13,7 +13,7 @@ const DEFAULT_RANGE_SECONDS = 300;
 const RATE_LINES = [
   { name: 'reads', colour: '--line-1', dash: [], filled: true },
   { name: 'writes', colour: '--line-2', dash: [8, 4] },
-  { name: 'straight to nodes', colour: '--line-3', dash: [2, 3], hiddenAtZero: true },
+  { name: 'direct to nodes', colour: '--line-3', dash: [2, 3], hiddenAtZero: true },
   { name: 'failed', colour: '--line-bad', dash: [4, 2], hiddenAtZero: true },
 ];
 

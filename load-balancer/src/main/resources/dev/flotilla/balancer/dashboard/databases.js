@@ -78,7 +78,7 @@ export class RedisOffer {
     }
     this.clear();
     const offer = star === 0 ? [] : [' Try ', this.#button(prefix.slice(0, star))];
-    this.#line.replaceChildren('The search takes a prefix, so a * stands for itself.', ...offer);
+    this.#line.replaceChildren('The search takes a prefix, so a * is not a wildcard.', ...offer);
   }
 
   #button(name) {

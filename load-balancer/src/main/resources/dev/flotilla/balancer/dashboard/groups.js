@@ -225,7 +225,7 @@ export class GroupsView {
       setAttr(root, 'data-quorum', now.quorum);
       setAttr(root, 'data-level', level);
       setIcon(levelIcon, now.state === 'founding' ? 'candidate' : level);
-      setText(levelWord, now.state === 'active' ? groupWord(now) : `${groupWord(now)}; ${now.state}`);
+      setText(levelWord, now.state === 'active' ? groupWord(now) : `${groupWord(now)}; ${now.state === 'founding' ? 'bootstrapping' : now.state}`);
       setText(leader, now.leader ?? 'none');
       setAttr(leader, 'data-mark', now.leader === null ? 'bad' : null);
       setText(term, integer(now.term));

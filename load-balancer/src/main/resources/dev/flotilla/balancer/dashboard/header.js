@@ -23,7 +23,7 @@ export class HeaderView {
     show(byId('old-banner'), old !== null);
     setText(byId('old-banner'), old ?? '');
     const isOld = old !== null && connection.lastDataAt > 0;
-    const tag = isOld ? `old, ${clock(connection.lastDataAt)}` : '';
+    const tag = isOld ? `stale, ${clock(connection.lastDataAt)}` : '';
     this.#oldTags.forEach((node) => setText(node, tag));
 
     const { level, text } = shownVerdict(snapshot, connection);
@@ -42,7 +42,7 @@ export class HeaderView {
   /** Announces state changes to screen readers, without elapsed times. */
   #say(state, verdict) {
     const old = state === 'stale' || state === 'reconnecting';
-    const words = old ? `The data is old: the event stream is ${state}. ${verdict}` : verdict;
+    const words = old ? `The data is outdated: the event stream is ${state}. ${verdict}` : verdict;
     if (state !== 'connecting' && words !== this.#lastAnnouncement) {
       this.#lastAnnouncement = words;
       announce(words);

@@ -88,7 +88,7 @@ export function failureFrom(status, contentType, body, revision, writes, expires
   }
   return new Failure({
     status,
-    detail: 'the answer gives no reason',
+    detail: 'the response gives no reason',
     outcome: defaultOutcome(writes),
     revision,
   });
@@ -147,7 +147,7 @@ export async function send(method, path, { headers = {}, body = null, signal = n
     throw new Failure({
       status: 0,
       detail: limit.signal.aborted
-        ? `no answer within ${TIMEOUT_MILLIS / 1000} s`
+        ? `no response within ${TIMEOUT_MILLIS / 1000} s`
         : 'the balancer cannot be reached',
       outcome: defaultOutcome(writes),
       retryable: true,
@@ -171,7 +171,7 @@ export async function json(method, path, options) {
   }
   throw new Failure({
     status: answer.status,
-    detail: 'the answer is not a JSON object',
+    detail: 'the response is not a JSON object',
     outcome: defaultOutcome(method !== 'GET'),
   });
 }

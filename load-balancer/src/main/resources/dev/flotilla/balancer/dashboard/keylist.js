@@ -21,7 +21,7 @@ function summary({ rows, next }, number, prefix) {
     return prefix.length === 0 ? 'There are no keys yet.' : 'No key begins with this prefix.';
   }
   const folders = rows.filter(isFolder).length;
-  const parts = [folders > 0 ? count(folders, 'folder') : null, rows.length > folders || folders === 0 ? count(rows.length - folders, 'key') : null];
+  const parts = [folders > 0 ? count(folders, 'prefix', 'prefixes') : null, rows.length > folders || folders === 0 ? count(rows.length - folders, 'key') : null];
   const found = parts.filter((part) => part !== null).join(' and ');
   return number === 1 && next === null ? found : `Page ${number} has ${found}`;
 }

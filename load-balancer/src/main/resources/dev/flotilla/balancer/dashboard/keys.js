@@ -290,7 +290,7 @@ export class KeyEditor {
     const isShown = () => hexOf(this.#key()) === id;
     this.#generation++;
     this.#writing = true;
-    this.#panel.tell('Waiting for the answer…');
+    this.#panel.tell('Waiting for the response…');
     this.#draw();
     try {
       this.#panel.tell(await act(isShown));

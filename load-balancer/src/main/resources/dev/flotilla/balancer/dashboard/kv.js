@@ -17,7 +17,7 @@ export function keyPath(key) {
   if (text === '.' || text === '..') {
     throw new Failure({
       status: 0,
-      detail: `a browser cannot ask for the key "${text}"; use the command line for it`,
+      detail: `a browser cannot request the key "${text}"; use the command line for it`,
       outcome: 'not_applied',
     });
   }

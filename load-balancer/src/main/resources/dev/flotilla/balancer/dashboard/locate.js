@@ -64,7 +64,7 @@ export class LocateView {
     } catch (error) {
       if (this.#pendingRequest === asking) {
         const why = error instanceof Failure ? describe(error) : String(error.message);
-        this.#forget(`Not known where ${keyLabel(utf8(key))} lives. ${why}`);
+        this.#forget(`The location of ${keyLabel(utf8(key))} is unknown. ${why}`);
       }
     }
   }

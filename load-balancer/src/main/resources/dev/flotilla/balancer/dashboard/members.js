@@ -20,7 +20,7 @@ const ROLE = {
   JOINING: { word: 'joining', icon: 'learner' },
   REPLACED: { word: 'replaced', icon: 'gone' },
   REMOVED: { word: 'removed', icon: 'gone' },
-  UNREACHABLE: { word: 'no answer', icon: 'silent' },
+  UNREACHABLE: { word: 'unreachable', icon: 'silent' },
 };
 
 /** Roles that a voter may have. */
@@ -37,7 +37,7 @@ const FAULTS = [
 const COLUMNS = [
   ['Node', 'node'],
   ['Role', 'part'],
-  ['Trails leader by', 'number'],
+  ['Replication lag', 'number'],
   ['Last contact', 'number'],
   ['Disk free', 'number'],
   ['Fsync p99', 'number'],

@@ -112,7 +112,7 @@ export class NodesView {
     );
     show(byId('node-table'), nodes.length > 0);
     const hidden = nodes.length > MAX_ROWS ? `The first ${MAX_ROWS} of ${nodes.length}; flotilla nodes lists all.` : '';
-    setText(byId('nodes-note'), nodes.length === 0 ? 'Not known until the group meta answers.' : hidden);
+    setText(byId('nodes-note'), nodes.length === 0 ? 'Unknown until the metadata group responds.' : hidden);
     const summary = byId('nodes-summary');
     setText(summary, nodes.length === 0 ? NONE : nodesSummary(nodes));
     setAttr(summary, 'data-mark', sorted.length === 0 || nodeLevel(sorted[0]) === 'ok' ? null : nodeLevel(sorted[0]));

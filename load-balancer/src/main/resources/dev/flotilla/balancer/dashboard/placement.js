@@ -6,7 +6,7 @@ import { count, seconds } from './format.js';
 /** The planner has no steps of its own while slots move, and takes none without meta. */
 function withoutSteps(progress, groups) {
   if (groups.some((group) => group.name === 'meta' && group.leader === null)) {
-    return 'Nothing can move until the group meta has a leader.';
+    return 'Nothing can move until the metadata group has a leader.';
   }
   return progress === null ? 'Nothing needs to move.' : 'A change is under way; its progress is shown with the groups.';
 }
@@ -14,7 +14,7 @@ function withoutSteps(progress, groups) {
 /** What is to be said about the plan as a whole. Pure. */
 export function placementNote({ placement, progress, groups }) {
   if (placement === null) {
-    return 'Not known until the group meta answers.';
+    return 'Unknown until the metadata group responds.';
   }
   if (!placement.available) {
     return 'The cluster repairs and balances itself after “flotilla upgrade finalize”.';
@@ -40,7 +40,7 @@ function item() {
     setIcon(mark, waits ? 'unknown' : 'candidate');
     setText(state, step.state === 'running' ? `running for ${seconds(step.seconds)}` : step.state);
     setText(action, step.action);
-    setText(why, `Reason: ${step.reason}.${waits ? ` Held up: ${step.waitsFor}.` : ''}`);
+    setText(why, `Reason: ${step.reason}.${waits ? ` Blocked: ${step.waitsFor}.` : ''}`);
   }
 
   return { root, update };

@@ -13,7 +13,7 @@ function useText({ usedBytes, limitBytes, allowanceBytes, keys, full, counting, 
   const allowance = allowanceBytes > 0 ? ` plus an allowance of ${size(allowanceBytes)}` : '';
   const use = `${size(usedBytes)} of ${size(limitBytes)}${allowance} in ${count(keys, 'key')}`;
   if (silentGroups.length > 0) {
-    return `Not known, because ${list(silentGroups)} gave no answer. Last seen: ${use}`;
+    return `Unknown, because ${list(silentGroups)} did not respond. Last seen: ${use}`;
   }
   return full ? `Full: ${use}` : counting ? `Still counting: ${use} so far` : use;
 }
@@ -23,7 +23,7 @@ function beyondText({ evicts, onlyVolatile, evictedKeys, refusedWrites }) {
   if (!evicts) {
     return `When it is full, it refuses writes that add bytes. It has ${refused}.`;
   }
-  return `It deletes the keys${onlyVolatile ? ' with a TTL' : ''} that were unused for longest. It has evicted ${count(evictedKeys, 'key')}${refusedWrites > 0 ? `, and ${refused}` : ''}.`;
+  return `It evicts the least recently used keys${onlyVolatile ? ' with a TTL' : ''}. It has evicted ${count(evictedKeys, 'key')}${refusedWrites > 0 ? `, and ${refused}` : ''}.`;
 }
 
 /** A cache is meant to be nearly full. */

@@ -5,7 +5,7 @@ import { byId, setAttr, setText } from './dom.js';
 
 const PAGES = {
   overview: { title: 'Overview', about: '' },
-  load: { title: 'Load', about: 'What callers have asked of all balancers in the last ten seconds.' },
+  load: { title: 'Load', about: 'The client operations at all balancers in the last ten seconds.' },
   slow: { title: 'Slow operations', about: 'Where their time went, for all balancers and protocols.' },
   groups: { title: 'Groups', about: 'Each group keeps its share of the keys on several nodes.' },
   nodes: { title: 'Nodes', about: 'The health of each node, with the worst first.' },

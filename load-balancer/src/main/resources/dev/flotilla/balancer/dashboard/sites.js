@@ -15,8 +15,8 @@ export function lossOf({ answering, stoppedByLoss, majorityOf }) {
   }
   if (answering === 0) {
     return stoppedByLoss.length === 0
-      ? { level: 'warn', text: 'It does not answer, and the cluster goes on without it.' }
-      : { level: 'bad', text: `It does not answer, which stops ${stopped}.` };
+      ? { level: 'warn', text: 'It is unreachable, and the cluster continues without it.' }
+      : { level: 'bad', text: `It is unreachable, which stops ${stopped}.` };
   }
   return stoppedByLoss.length === 0
     ? { level: 'ok', text: 'The cluster survives its loss.' }
@@ -75,7 +75,7 @@ function card(first) {
     setIcon(mark, level);
     setText(rank, rankText(site, site.place));
     setText(loss, text);
-    setText(work, `${integer(site.answering)} of ${count(site.nodes.length, 'node')} answering, leads ${count(site.leaders, 'group')}`);
+    setText(work, `${integer(site.answering)} of ${count(site.nodes.length, 'node')} reachable, leads ${count(site.leaders, 'group')}`);
     reconcile(trips, site.trips, ({ to }) => to, trip);
   }
 

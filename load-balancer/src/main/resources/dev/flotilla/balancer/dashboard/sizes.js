@@ -38,8 +38,8 @@ function rowsOf(sums, prefix) {
       colour: (i % COLOURS) + 1,
       growth: (later) => growthUnder(sums, later, folder.name),
     })),
-    { ...otherFolders, label: 'Other folders', href: null, exact: true, growth: (later) => growthOfOthers(sums, later) },
-    { ...direct, label: 'Keys in no folder', href: null, exact: true, growth: (later) => later.direct.bytes - direct.bytes },
+    { ...otherFolders, label: 'Other prefixes', href: null, exact: true, growth: (later) => growthOfOthers(sums, later) },
+    { ...direct, label: 'Keys at this level', href: null, exact: true, growth: (later) => later.direct.bytes - direct.bytes },
   ].filter((row) => row.keys > 0);
 }
 
@@ -49,7 +49,7 @@ function summary({ keys, bytes, keysWithTtl, restricted, folders }, prefix) {
   if (keys === 0) {
     return prefix.length === 0 ? `There are no keys yet.${whose}` : `No key begins with this prefix. The keys of Redis's database 0 begin with redis/0/.${whose}`;
   }
-  const bounds = folders.every((folder) => folder.exact) ? '' : ' There are too many folders to count each. A + means at least; open that folder for its exact sum.';
+  const bounds = folders.every((folder) => folder.exact) ? '' : ' There are too many prefixes to count each. A + means at least; open that prefix for its exact total.';
   return `${size(bytes)} in ${count(keys, 'key')}, ${keysWithTtl === 0 ? 'none' : integer(keysWithTtl)} of them with a time to live.${whose}${bounds}`;
 }
 
@@ -86,7 +86,7 @@ function draw(sums, prefix) {
   show(byId('sizes-tables'), rows.length > 0);
   drawMap(rows.length > 1 ? rows : [], sums.bytes);
   const folderColumns = {
-    Folder: named,
+    Prefix: named,
     Bytes: (row) => atLeast(row, size(row.bytes)),
     Growth: () => NONE,
     Share: (row) => share(row.bytes / sums.bytes, row.colour),

@@ -12,7 +12,7 @@ const MAX_LISTED = 100;
 const MIN_SPAN_MILLIS = 60_000;
 
 const PARTS = {
-  queued: 'Behind others',
+  queued: 'Queued',
   reading: 'Reading',
   computing: 'Computing',
   lock: 'Locked key',

@@ -8,7 +8,7 @@ function silent(member) {
 
 /** The state of a group in a few words, for its badge. */
 export function groupWord(group) {
-  const answer = `${group.answering ?? '?'} of ${group.voters ?? '?'} answer`;
+  const answer = `${group.answering ?? '?'} of ${group.voters ?? '?'} reachable`;
   if (!group.quorum) {
     return `No quorum: ${answer}`;
   }
@@ -41,7 +41,7 @@ export function shownVerdict(snapshot, connection) {
   if (snapshot === null) {
     const text =
       connection.state === 'reconnecting'
-        ? 'Not known: the balancer does not answer'
+        ? 'Unknown: the balancer does not respond'
         : 'Waiting for the first data';
     return { level: 'unknown', text };
   }
@@ -51,7 +51,7 @@ export function shownVerdict(snapshot, connection) {
   }
   return {
     level: 'unknown',
-    text: `Not known now. At ${clock(connection.lastDataAt)}: ${now.text}`,
+    text: `Currently unknown. At ${clock(connection.lastDataAt)}: ${now.text}`,
   };
 }
 
@@ -79,7 +79,7 @@ export function oldDataSentence(connection, now) {
     return null;
   }
   if (connection.state === 'paused') {
-    return `Everything below is old: the stream is paused while the page is hidden. The last data came at ${clock(connection.lastDataAt)}.`;
+    return `Everything below is stale: the stream is paused while the page is hidden. The last data came at ${clock(connection.lastDataAt)}.`;
   }
   const trying =
     connection.nextTryAt > now
@@ -91,9 +91,9 @@ export function oldDataSentence(connection, now) {
   const at = clock(connection.lastDataAt);
   const age = seconds((now - connection.lastDataAt) / 1000);
   if (connection.state === 'stale') {
-    return `Everything below is old: the last data came at ${at}, ${age} ago. The stream is open but silent; waiting for it.`;
+    return `Everything below is stale: the last data came at ${at}, ${age} ago. The stream is open, but no data arrives.`;
   }
-  return `Everything below is old: the last data came at ${at}, ${age} ago. The event stream broke. ${trying}`;
+  return `Everything below is stale: the last data came at ${at}, ${age} ago. The event stream was disconnected. ${trying}`;
 }
 
 /** Describes the groups that would lose their quorum without this node. */

@@ -57,7 +57,7 @@ final class DashboardSitesIT {
               .first()
               .asString()
               .startsWith("east first choice for leaders|")
-              .contains("2 of 2 nodes answering")
+              .contains("2 of 2 nodes reachable")
               .containsPattern("to central[\\d.]+ [mµ]sRound trip to west[\\d.]+ [mµ]s"));
       window.picture("sites");
       window.open("overview");
@@ -122,10 +122,10 @@ final class DashboardSitesIT {
     assertThat(String.valueOf(shown))
         .containsSubsequence(
             "<b>a",
-            "It does not answer, and the cluster goes on without it.",
+            "It is unreachable, and the cluster continues without it.",
             "Its loss would stop g1, but lose no write.",
             "Round trip to <b>a–Round trip to c60",
-            "It does not answer, which stops g2.",
+            "It is unreachable, which stops g2.",
             "Round trip to b60",
             "No zone not in the setting sites",
             "Losing b or c stops groups");

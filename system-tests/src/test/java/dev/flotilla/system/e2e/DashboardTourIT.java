@@ -283,7 +283,7 @@ final class DashboardTourIT {
     admin.send("DELETE", planted).orFail("");
 
     assertThat(window.rows("#sizes-folders tbody tr").stream().map(row -> row.split("\\|")[0]))
-        .containsExactly("redis/", MARKUP + ":", "session/", "only/", "Keys in no folder");
+        .containsExactly("redis/", MARKUP + ":", "session/", "only/", "Keys at this level");
     assertThat(window.rows("#sizes-map a").get(1)).startsWith(MARKUP + ":|9.8 KiB");
     assertThat(window.rows("#sizes-largest tbody tr").get(1))
         .isEqualTo(MARKUP + ":x|string|9.8 KiB");
@@ -325,7 +325,7 @@ final class DashboardTourIT {
         "admin",
         Map.ofEntries(
             Map.entry("overview", "3 replicas"),
-            Map.entry("groups", "Quorum: 3 of 3 answer"),
+            Map.entry("groups", "Quorum: 3 of 3 reachable"),
             Map.entry("nodes", "Repair and balance"),
             Map.entry("backups", "The newest restore point is"),
             Map.entry("events", "leads g1"),
