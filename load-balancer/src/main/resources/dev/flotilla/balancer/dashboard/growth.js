@@ -40,5 +40,5 @@ export function growthSummary(before, after, elapsedMillis) {
     .filter(({ bytes }) => bytes > 0)
     .sort((one, other) => other.bytes - one.bytes);
   const total = `Growth in ${seconds(elapsedMillis / 1000)}: ${signedSize(after.bytes - before.bytes)}.`;
-  return fastest === undefined ? total : `${total} The prefix ${keyLabel(fastest.name)} grew most, by ${size(fastest.bytes)}.`;
+  return fastest === undefined ? total : `${total} Of the largest prefixes, ${keyLabel(fastest.name)} grew most, by ${size(fastest.bytes)}.`;
 }

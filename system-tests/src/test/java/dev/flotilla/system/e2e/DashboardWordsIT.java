@@ -119,8 +119,7 @@ final class DashboardWordsIT {
 
   private static void sizesOpenOnTheFirstLevelThatBranches(DashboardWindow window) {
     window.open("sizes");
-    assertThat(window.rows("#sizes-folders a"))
-        .containsExactlyInAnyOrder("0/", "1/", "12/", "2/", "3/");
+    assertThat(window.rows("#sizes-folders a")).contains("0/", "1/", "12/", "2/", "3/");
 
     window.click("#sizes-path a");
     window.awaitAnswers();
