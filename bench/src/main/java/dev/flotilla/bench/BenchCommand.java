@@ -11,7 +11,7 @@ import picocli.CommandLine.Spec;
 /** {@code flotilla bench}: puts load on a running cluster. */
 @Command(
     name = "bench",
-    description = "Puts load on a running cluster.",
+    description = "Generates load on a running cluster.",
     subcommands = {RunCommand.class, EtcdCommand.class})
 public final class BenchCommand implements Runnable {
   private static final int USAGE_WIDTH = 104;

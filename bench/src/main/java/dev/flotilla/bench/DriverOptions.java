@@ -65,7 +65,7 @@ final class DriverOptions {
               + " one.")
   boolean separate;
 
-  @Option(names = "--timeout", description = "How many seconds to wait for an answer.")
+  @Option(names = "--timeout", description = "Response timeout in seconds.")
   private double timeout = 10;
 
   @Spec(Spec.Target.MIXEE)

@@ -25,7 +25,7 @@ import picocli.CommandLine.Spec;
     description = {
       "Measures watches and leases through etcd's API, on Flotilla or etcd.",
       "",
-      "fan-out    one change after the other; latency until the last watcher has it",
+      "fan-out    one change at a time; latency until the last watcher receives it",
       "renewals   keep-alives of many leases, 64 in flight",
       "",
       "For reads, writes, transactions and ranges: flotilla bench run --protocol etcd"
@@ -39,13 +39,13 @@ final class EtcdCommand implements Callable<Integer> {
   @Option(names = "--url", description = "URL of the etcd endpoint.")
   private BalancerAddress server = new BalancerAddress("127.0.0.1", 2379);
 
-  @Option(names = "--watchers", description = "Watchers of one prefix.")
+  @Option(names = "--watchers", description = "Number of watchers, all on one prefix.")
   private int watchers = 1_000;
 
-  @Option(names = "--leases", description = "Leases that are renewed.")
+  @Option(names = "--leases", description = "Number of leases to renew.")
   private int leases = 10_000;
 
-  @Option(names = "--connections", description = "Shared by the watchers and leases.")
+  @Option(names = "--connections", description = "Number of connections, which the watchers and leases share.")
   private int connections = 10;
 
   @Option(names = "--warmup", description = "Warm-up seconds per benchmark.")

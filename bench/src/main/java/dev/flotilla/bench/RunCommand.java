@@ -46,7 +46,7 @@ import tools.jackson.databind.json.JsonMapper;
       "Without --rate each client sends a request as soon as the last one ends. With --rate operations",
       "are due at fixed times, and latency counts from the due time, so stalls show in the tail.",
       "",
-      "Every answer is checked. cpu us: processor time of this process for each operation.",
+      "Every response is checked. The column cpu us is this process's CPU time per operation.",
       "Exit code 1 when an operation failed or none succeeded.",
       ""
     },
@@ -83,7 +83,7 @@ final class RunCommand implements Callable<Integer> {
   @Option(
       names = {"-w", "--workload"},
       split = ",",
-      description = "One or several of a,b,c,d,e,f,set,get, in turn.")
+      description = "One or more of a,b,c,d,e,f,set,get, run in sequence.")
   private List<Mix> workloads = List.of(Mix.SET);
 
   @Mixin private DriverOptions driver = new DriverOptions();
@@ -115,7 +115,7 @@ final class RunCommand implements Callable<Integer> {
   @Option(names = "--threads", description = "Threads that drive the clients.")
   private int threads = 1;
 
-  @Option(names = "--value-bytes", description = "Length of the values.")
+  @Option(names = "--value-bytes", description = "Value size in bytes.")
   private int valueBytes = 128;
 
   @Option(names = "--keys", description = "Initial number of keys.")

@@ -43,7 +43,7 @@ import picocli.CommandLine.Option;
     description = {
       "Loads ten times a node's memory into a cluster whose memory and page cache are capped. Needs root.",
       "Compares GET and SET with Kvrocks. Then takes a backup, replaces a node and adds a group under a steady load, and restores the backup.",
-      "Exit code 1 if a request fails, a process ends, or the disk's use does not level off."
+      "Exit code 1 if a request fails, a process exits, or disk usage does not level off."
     })
 public final class BeyondBenchmark extends Benchmark {
   private enum Part {
@@ -57,10 +57,10 @@ public final class BeyondBenchmark extends Benchmark {
       names = "--only",
       split = ",",
       paramLabel = "PART",
-      description = "compare, maintenance or both.")
+      description = "The parts to run: compare, maintenance or both.")
   private List<Part> parts = List.of(Part.values());
 
-  @Option(names = "--times", description = "The size of the values, as a multiple of --memory.")
+  @Option(names = "--times", description = "Total size of the values, as a multiple of --memory.")
   private double times = 10;
 
   @Option(names = "--rate", description = "Requests per second of the steady load.")
@@ -70,14 +70,14 @@ public final class BeyondBenchmark extends Benchmark {
       names = "--duration",
       paramLabel = "TIME",
       converter = Converters.PositiveSeconds.class,
-      description = "The least time for which the steady load runs.")
+      description = "Minimum duration of the steady load.")
   private double duration = 1_800;
 
   @Option(
       names = "--loaded",
       paramLabel = "FOLDER",
       description =
-          "Saves the loaded cluster there, or starts from the one that a run with the same sizes and ports has saved. Must be on the checkout's file system.")
+          "Saves the loaded cluster in this directory, or reuses a cluster saved there by a run with the same sizes and ports. Must be on the checkout's file system.")
   private @Nullable Path savedCluster;
 
   public BeyondBenchmark(BenchWorkspace workspace) {

@@ -41,8 +41,8 @@ import tools.jackson.core.JacksonException;
 @Command(
     name = "compare",
     description = {
-      "Measures Flotilla beside etcd, RheaKV, Ratis and Redis, and writes a page to bench/compare/target.",
-      "Each system runs alone, from an empty disk, with every answer synced to disk first. It gets two minutes of writes and half a minute of reads, and then --warmup before each figure. A run of everything takes about two hours; nothing else should run meanwhile."
+      "Compares Flotilla with etcd, RheaKV, Ratis and Redis, and writes a page to bench/compare/target.",
+      "Each system runs alone, from an empty disk, and syncs each write to disk before it responds. It gets two minutes of writes and half a minute of reads, and then --warmup before each measurement. A full run takes about two hours; nothing else should run meanwhile."
     })
 public final class CompareBenchmark extends Benchmark {
   private static final int ATTEMPTS = 2;

@@ -37,8 +37,8 @@ import picocli.CommandLine.Option;
 @Command(
     name = "growth",
     description = {
-      "Measures what moves and backups cost clients, how writes grow with groups, and what an idle or a new cluster needs. Prints each result beside its target.",
-      "All parts but scale share one warm cluster. Each turn is stored at once, in a folder for the chosen parts. A part that fails does not end the others; the exit code is then 1."
+      "Measures how slot migrations and backups affect clients, how write throughput scales with groups, and what an idle or a new cluster needs. Prints each result with its target.",
+      "All parts except scale share one warm cluster. Each sample is saved immediately, in a directory named after the selected parts. If a part fails, the others still run, and the exit code is 1."
     })
 public final class GrowthBenchmark extends Benchmark {
   private static final int MIN_KEYS = 1_000;
@@ -84,17 +84,17 @@ public final class GrowthBenchmark extends Benchmark {
       split = ",",
       paramLabel = "PART",
       description =
-          "Of start, light, idle, groups, move, backup, archive, export and scale. The parts requests and failover are for --against, and run only if they are named.",
+          "The parts to run: start, light, idle, groups, move, backup, archive, export and scale. The parts requests and failover are for --against, and run only if they are named.",
       showDefaultValue = Visibility.NEVER)
   private List<Part> only = List.of();
 
   @Option(
       names = "--keys",
       paramLabel = "N",
-      description = "With values of 256 bytes, in the parts move, backup, archive and export.")
+      description = "Number of keys, with 256-byte values, in the parts move, backup, archive and export.")
   private int keys = 3_000_000;
 
-  @Option(names = "--rate", description = "Writes a second in the part light.")
+  @Option(names = "--rate", description = "Writes per second in the part light.")
   private double rate = 1_800;
 
   @Option(
@@ -103,13 +103,13 @@ public final class GrowthBenchmark extends Benchmark {
       splitSynopsisLabel = ",",
       defaultValue = "1,3,6",
       paramLabel = "N",
-      description = "How many groups get load in the turns of the part scale.")
+      description = "The numbers of groups under load in the part scale.")
   private List<Integer> groups = List.of();
 
   @Option(
       names = "--share",
       paramLabel = "PERCENT",
-      description = "Of one core, for each node in the part scale.")
+      description = "CPU limit per node in the part scale, as a share of one core.")
   private int share = 8;
 
   public GrowthBenchmark(BenchWorkspace workspace) {

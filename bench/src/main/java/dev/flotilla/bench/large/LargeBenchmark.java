@@ -24,29 +24,29 @@ import picocli.CommandLine.Option;
 @Command(
     name = "large",
     description = {
-      "Checks one large group against the memory of its processes.",
+      "Checks that one large group stays within its processes' memory limits.",
       "Loads it, kills and restarts it, reads it back and copies it to a new member: first with a tenth of the keys, then with all.",
-      "Exit code 1 if a key is wrong, a process ends or exceeds its memory, or a phase needs more than ten times the processor time for ten times the keys.",
+      "Exit code 1 if a key is wrong, a process exits or exceeds its memory, or a phase needs more than ten times the CPU time for ten times the keys.",
       "With --against, the builds run one after the other."
     })
 public final class LargeBenchmark extends Benchmark {
 
-  @Option(names = "--keys", description = "From 1,000 to a billion.")
+  @Option(names = "--keys", description = "Number of keys, from 1,000 to a billion.")
   private int keys = 10_000_000;
 
   @Option(
       names = "--value-bytes",
       paramLabel = "SIZE",
       converter = Converters.Bytes.class,
-      description = "At most 4,096.")
+      description = "Value size in bytes, at most 4,096.")
   private int valueBytes = 100;
 
-  @Option(names = "--replicas", description = "From 1 to 5, without the new member.")
+  @Option(names = "--replicas", description = "Number of replicas, from 1 to 5, excluding the new member.")
   private int replicas = 3;
 
   @Option(
       names = "--hard-cap",
-      description = "Runs each process in a control group with that limit and no swap. Needs root.")
+      description = "Runs each process in a cgroup that is limited to --memory, without swap. Needs root.")
   private boolean hardCap;
 
   public LargeBenchmark(BenchWorkspace workspace) {

@@ -33,7 +33,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "moves",
     description = {
-      "Adds a group under load and removes it without, in Flotilla and then in Valkey 9.",
+      "Adds a group under load and removes it without load, in Flotilla and then in Valkey 9.",
       "The load is measured for --seconds before the group is added. Exit code 1 when a request to Flotilla failed."
     })
 public final class MovesBenchmark extends Benchmark {
@@ -41,7 +41,7 @@ public final class MovesBenchmark extends Benchmark {
 
   @Mixin private Timing timing = new Timing(1, 20, 60);
 
-  @Option(names = "--groups", description = "Groups before one is added.")
+  @Option(names = "--groups", description = "Initial number of groups.")
   private int groups = 3;
 
   @Option(names = "--keys", description = "Number of keys.")
@@ -51,13 +51,13 @@ public final class MovesBenchmark extends Benchmark {
       names = "--value-bytes",
       paramLabel = "SIZE",
       converter = Converters.Bytes.class,
-      description = "Length of the values.")
+      description = "Value size in bytes.")
   private int valueBytes = 128;
 
   @Option(names = "--clients", description = "Concurrent clients.")
   private int clients = 64;
 
-  @Option(names = "--valkey", description = "Valkey's server; an empty name leaves Valkey out.")
+  @Option(names = "--valkey", description = "The Valkey server executable; an empty name skips Valkey.")
   private String valkey = "valkey-server";
 
   private boolean requestFailed;

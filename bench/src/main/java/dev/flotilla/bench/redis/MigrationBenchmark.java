@@ -17,7 +17,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "migration",
     description = {
-      "Moves a Redis into three groups on three nodes and back, by files and by live copies.",
+      "Migrates data from Redis into three groups on three nodes and back, by files and by live copies.",
       "It needs redis-server and redis-cli."
     })
 public final class MigrationBenchmark extends Benchmark {
@@ -33,14 +33,14 @@ public final class MigrationBenchmark extends Benchmark {
     LIVE
   }
 
-  @Option(names = "--keys", description = "At least 10,000.")
+  @Option(names = "--keys", description = "Number of keys, at least 10,000.")
   private int keys = 1_000_000;
 
   @Option(
       names = "--only",
       split = ",",
       paramLabel = "PART",
-      description = "Of files, founding and live.")
+      description = "The parts to run: files, founding (bootstrapping a cluster from an RDB file) and live.")
   private List<Part> parts = List.of(Part.values());
 
   public MigrationBenchmark(BenchWorkspace workspace) {

@@ -49,8 +49,8 @@ import tools.jackson.databind.json.JsonMapper;
 @Command(
     name = "redis",
     description = {
-      "Measures the Redis port against HTTP, Valkey and Kvrocks.",
-      "Three groups get --warmup of the chosen loads in rotation. A rival that is not installed is left out; the variables VALKEY_SERVER and KVROCKS may name these programs."
+      "Compares the Redis port with HTTP, Valkey and Kvrocks.",
+      "Three groups warm up for --warmup, with the selected workloads in rotation. A system that is not installed is skipped; the environment variables VALKEY_SERVER and KVROCKS can name the executables."
     })
 public final class RedisBenchmark extends Benchmark {
   private static final String VALKEY = "valkey";
@@ -86,22 +86,22 @@ public final class RedisBenchmark extends Benchmark {
       split = ",",
       defaultValue = VALKEY + "," + KVROCKS,
       paramLabel = "SYSTEM",
-      description = "Those that get the loads too, or none.")
+      description = "The systems to compare with, or none.")
   private List<String> rivals = List.of();
 
   @Option(
       names = "--alone",
-      description = "Leaves out the rivals, and the parts that the chosen ones are compared with.")
+      description = "Skips the other systems, and the baseline parts that the selected parts are compared with.")
   private boolean alone;
 
-  @Option(names = "--no-baselines", description = "Leaves out those parts, but not the rivals.")
+  @Option(names = "--no-baselines", description = "Skips the baseline parts, but not the other systems.")
   private boolean noBaselines;
 
   @Option(
       names = "--cluster",
       paramLabel = "DIRECTORY",
       description =
-          "Writes to the running flotilla up with this data directory, and starts none. With --against, give one for each build.")
+          "Writes to the running flotilla up with this data directory, instead of starting a cluster. With --against, give one for each build.")
   private @Nullable List<Path> existingCluster;
 
   @Option(
@@ -109,35 +109,35 @@ public final class RedisBenchmark extends Benchmark {
       paramLabel = "TIME",
       converter = Converters.Seconds.class,
       description =
-          "Compares CPU time precisely: one load at a time warms the caches for this long, and then alternates between the systems, which are not paused. Use many short rounds.")
+          "Compares CPU time precisely: one workload at a time warms the caches for this long, and then alternates between the systems, which are not paused. Use many short rounds.")
   private @Nullable Double interleave;
 
-  @Option(names = "--keys", paramLabel = "N", description = "Strings, and hashes.")
+  @Option(names = "--keys", paramLabel = "N", description = "Number of strings, and of hashes.")
   private int keys = Scale.KEYS;
 
   @Option(
       names = "--members",
       paramLabel = "N",
-      description = "Of the sorted set. The part sizes compares ten times as many with it.")
+      description = "Number of members in the sorted set. The part sizes compares this size with ten times as many.")
   private int members = 1_000_000;
 
   @Option(
       names = "--collection",
       paramLabel = "TYPE",
-      description = "In the part sizes: zset or hash.")
+      description = "Collection type in the part sizes: zset or hash.")
   private CollectionType collection = CollectionType.ZSET;
 
-  @Option(names = "--pending", paramLabel = "N", description = "In the part stream-pending.")
+  @Option(names = "--pending", paramLabel = "N", description = "Number of pending entries in the part stream-pending.")
   private int pending = 1_000_000;
 
-  @Option(names = "--pushes", paramLabel = "N", description = "And pops, in the part aging.")
+  @Option(names = "--pushes", paramLabel = "N", description = "Number of pushes, and of pops, in the part aging.")
   private int pushes = 5_000_000;
 
   @Option(
       names = "--settle",
       paramLabel = "TIME",
       converter = Converters.Seconds.class,
-      description = "For the disk space to come back, in the part aging.")
+      description = "How long the part aging waits for disk space to be reclaimed.")
   private double settle = 60;
 
   private final Starter valkey =

@@ -65,7 +65,7 @@ public final class GrowthPage {
             .filter(move -> move.detail(GrowthTrial.ACTUAL_SECONDS_LEFT) > 0)
             .toList();
     addRow(
-        "the time that a move announces after ten seconds, against the time that is left",
+        "a move's estimated remaining time after ten seconds, against the actual time",
         longMoves,
         spread(
             longMoves,
@@ -84,13 +84,13 @@ public final class GrowthPage {
         atLeast(0.9));
     addRatioRow("their p99, against no archive", DURING_ARCHIVE, WITHOUT_ARCHIVE, P99, NONE);
     addRatioRow(
-        "a move without load, bytes a second against a backup's",
+        "a move without load, bytes per second against a backup's",
         IDLE_MOVE,
         BACKUP_BESIDE_MOVE,
         RATE,
         atLeast(0.3));
     addRatioRow(
-        "`export`, bytes a second against a backup's",
+        "`export`, bytes per second against a backup's",
         EXPORT,
         BACKUP_BESIDE_EXPORT,
         RATE,
@@ -111,7 +111,7 @@ public final class GrowthPage {
   private void addScalingRow(int groups, double limit) {
     List<Sample> many = scalingSamples(groups);
     addRow(
-        "writes to " + groups + " groups on nodes of their own, against one",
+        "writes to " + groups + " groups on dedicated nodes, against one",
         many,
         Spread.ofRatios(many, scalingSamples(1), RATE),
         atLeast(limit));
@@ -119,7 +119,7 @@ public final class GrowthPage {
 
   private void addLightLoadRows() {
     addRatioRow(
-        "processor time of three idle nodes and a balancer, against three members of etcd",
+        "CPU time of three idle nodes and a balancer, against three members of etcd",
         IDLE,
         IDLE_ETCD,
         sample -> sample.detail(GrowthTrial.CPU_PERCENT),
@@ -143,7 +143,7 @@ public final class GrowthPage {
     boolean gaveUp = starts.stream().anyMatch(start -> start.detail(GrowthTrial.GAVE_UP) > 0);
     Target target = atMost(30);
     addRow(
-        "seconds of load until a new cluster has 0.9 of its full speed"
+        "seconds of load until a new cluster reaches 0.9 of its full speed"
             + (gaveUp ? ", at least" : ""),
         starts,
         spread(starts, start -> start.detail(GrowthTrial.SECONDS_TO_FULL_SPEED)),

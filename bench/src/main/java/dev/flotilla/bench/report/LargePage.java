@@ -36,10 +36,10 @@ public final class LargePage {
         1,
         "phase",
         "time, s",
-        "processor time, s",
+        "CPU time, s",
         "written, MiB",
-        "peak of a node, MiB",
-        "of the balancer");
+        "peak node memory, MiB",
+        "peak balancer memory, MiB");
     for (Phase phase : Phase.values()) {
       text.row(
           phase.label(),
@@ -74,7 +74,7 @@ public final class LargePage {
   static String verdict(LargeResult result) {
     List<String> violations = result.violations();
     String aim =
-        "The aim is that no process exceeds its memory, and that ten times the keys take at most ten times the processor time. ";
+        "The target is that no process exceeds its memory, and that ten times the keys take at most ten times the CPU time. ";
     return aim
         + (violations.isEmpty()
             ? "This run meets it."

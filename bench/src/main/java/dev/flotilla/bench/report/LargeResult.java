@@ -121,7 +121,7 @@ public record LargeResult(Setup setup, List<Step> steps, String failure) {
         }
       } else if (full.get().cpuSeconds > SIZE_FACTOR * tenth.get().cpuSeconds) {
         violations.add(
-            "the processor time of the phase " + phase.label() + " grew faster than the keys");
+            "the CPU time of the phase " + phase.label() + " grew faster than the keys");
       }
     }
     return violations;

@@ -52,7 +52,7 @@ public final class RedisPage {
     addThroughputRow("GET in pipelines of 16, against Valkey", RedisRow.GET_PIPELINE, VALKEY, 0.6);
     addThroughputRow(
         "GET of ten times the cached keys, against Valkey", RedisRow.GET_UNCACHED, VALKEY, 0.4);
-    addThroughputRow("GET at the second port, against Valkey", RedisRow.GET_STALE, VALKEY, 0.9);
+    addThroughputRow("GET at the port for stale reads, against Valkey", RedisRow.GET_STALE, VALKEY, 0.9);
     addThroughputRow("the same one at a time", RedisRow.GET_STALE_ALONE, VALKEY, 0.9);
     addThroughputRow("HSET on random keys, against SET", RedisRow.HSET, RedisRow.SET, 0.85);
     addThroughputRow("SET in pipelines of 16, against SET", RedisRow.PIPELINE, RedisRow.SET, 3);
@@ -67,8 +67,8 @@ public final class RedisPage {
     addThroughputRow(
         "LPUSH through two balancers, against one", RedisRow.LPUSH_TWO, RedisRow.LPUSH, 0.5);
     addThroughputRow("ZADD in a large sorted set, against SET", RedisRow.ZADD, RedisRow.SET, 0.35);
-    addAbsoluteRow("BullMQ's jobs a second", RedisRow.JOBS, Sample::perSecond, AT_LEAST, 1_000);
-    addThroughputRow("BullMQ's jobs, against Valkey", RedisRow.JOBS, VALKEY, 0.6);
+    addAbsoluteRow("BullMQ jobs per second", RedisRow.JOBS, Sample::perSecond, AT_LEAST, 1_000);
+    addThroughputRow("BullMQ jobs, against Valkey", RedisRow.JOBS, VALKEY, 0.6);
     addThroughputRow("entries of a consumer group, against Valkey", RedisRow.STREAM, VALKEY, 0.5);
     addThroughputRow(
         "the same with many pending entries, against none",
@@ -100,7 +100,7 @@ public final class RedisPage {
         "disk space that the old queue keeps, in % of what was pushed",
         RedisRow.DISK, sample -> sample.detail(RedisRow.RETAINED_PERCENT), AT_MOST, 10);
     addCostRow(
-        "processor time of a write among ten times the elements",
+        "CPU time of a write among ten times the elements",
         RedisRow.LARGE,
         RedisRow.SMALL,
         Sample::cpuMicros,

@@ -37,10 +37,10 @@ record ReleasePage(Map<ReleasePart, StoredRun> runs) {
           SummaryRow.versusValkey("Redis, GET beyond the cache", RedisRow.GET_UNCACHED),
           SummaryRow.versusValkey("Redis, GET that may be 100 ms old", RedisRow.GET_STALE),
           SummaryRow.versusValkey("Redis, a queue on a stream", RedisRow.STREAM),
-          SummaryRow.versusValkey("Redis, BullMQ's jobs", RedisRow.JOBS),
-          SummaryRow.versusEtcd("etcd's clients, put", ReleasePart.CLIENTS, Experiment.GRPC_PUTS),
+          SummaryRow.versusValkey("Redis, BullMQ jobs", RedisRow.JOBS),
+          SummaryRow.versusEtcd("etcd clients, put", ReleasePart.CLIENTS, Experiment.GRPC_PUTS),
           SummaryRow.versusEtcd(
-              "etcd's clients, range", ReleasePart.CLIENTS, Experiment.GRPC_RANGES),
+              "etcd clients, range", ReleasePart.CLIENTS, Experiment.GRPC_RANGES),
           SummaryRow.versusEtcd(
               "transactions, transfers", ReleasePart.TRANSACTIONS, Experiment.TXN_TRANSFERS));
 
@@ -76,14 +76,14 @@ record ReleasePage(Map<ReleasePart, StoredRun> runs) {
             .map(program -> program.getKey() + " " + program.getValue())
             .sorted()
             .toList();
-    return programs.isEmpty() ? "" : " Beside it ran " + String.join(" and ", programs) + ".";
+    return programs.isEmpty() ? "" : " Flotilla was compared with " + String.join(" and ", programs) + ".";
   }
 
   private static void failover(MarkdownText text, StoredRun run) {
     run.spread(Experiment.FAILOVER, Subject.FLOTILLA, Sample::seconds)
         .ifPresent(seconds ->
             text.paragraph(
-                "After `kill -9` of a leader, its group writes again after %s s (median of %d kills; %s to %s s).",
+                "After `kill -9` of a leader, its group accepts writes again after %s s (median of %d kills; %s to %s s).",
                 formatNumber(seconds.median()),
                 run.samples(Experiment.FAILOVER, Subject.FLOTILLA).count(),
                 formatNumber(seconds.lowest()),
@@ -96,10 +96,10 @@ record ReleasePage(Map<ReleasePart, StoredRun> runs) {
     }
     MarkdownText text = new MarkdownText();
     text.paragraph(
-        "`bench/run release` measured %s, with warm servers that take turns on one machine with %s and 64 requests in flight. The ratio is Flotilla's median divided by the rival's. The brackets give the ratios of the worst and the best round.",
+        "`bench/run release` measured %s, with warm servers that run alternately on one machine with %s and 64 requests in flight. The ratio is Flotilla's median divided by the other system's. The brackets give the ratios of the worst and the best round.",
         joinDistinct(conditions -> "commit `" + conditions.commit() + "`"),
         joinDistinct(conditions -> conditions.machine().replaceAll(" \\(.*", "")));
-    text.table(2, "operations a second", "rival", "Flotilla", "the rival", "ratio");
+    text.table(2, "operations per second", "compared with", "Flotilla", "other system", "ratio");
     SUMMARY_ROWS.forEach(summary -> row(text, summary));
     scaling(text);
     failover(text, run(ReleasePart.CLIENTS));
@@ -137,7 +137,7 @@ record ReleasePage(Map<ReleasePart, StoredRun> runs) {
   private void scaling(MarkdownText text) {
     if (!scalingSamples(1).isEmpty()) {
       text.paragraph(
-          "With each node held to the same share of a core, three groups write %s times as fast as one, and six %s times.",
+          "With the same CPU limit on every node, three groups write %s times as fast as one, and six %s times.",
           ratio(scalingSamples(3), scalingSamples(1)), ratio(scalingSamples(6), scalingSamples(1)));
     }
   }

@@ -7,7 +7,7 @@ import java.util.Locale;
  * The benchmarks that {@code bench/run release} runs in sequence to produce the published results.
  */
 public enum ReleasePart {
-  CLIENTS("HTTP, etcd's clients and failover", "--only http,grpc,failover --rounds 5", "targets"),
+  CLIENTS("HTTP, etcd clients and failover", "--only http,grpc,failover --rounds 5", "targets"),
   REDIS(
       "The Redis port",
       "redis --only set,hset,pipeline,lpush,zadd,get,get-pipeline,get-uncached,get-stale,bullmq,stream,failover --no-baselines --rivals valkey --warmup 150 --rounds 5 --seconds 3",
@@ -17,7 +17,7 @@ public enum ReleasePart {
       "transactions --only writes,transfers --rivals etcd --warmup 80 --rounds 5 --seconds 3",
       "transactions"),
   SCALE(
-      "Groups on nodes of their own",
+      "Groups on dedicated nodes",
       "growth --only scale --warmup 120 --rounds 3 --seconds 5",
       "growth/scale"),
   GROWTH(

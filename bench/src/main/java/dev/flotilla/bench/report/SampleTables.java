@@ -15,22 +15,22 @@ import java.util.stream.Stream;
 
 /**
  * Renders the samples of any benchmark as Markdown tables, and compares the samples of two builds.
- * A sample is the result of one measured run of one system, which the output calls a "turn".
+ * A sample is the result of one measured run of one system.
  */
 public final class SampleTables {
   /** The headings of the standard columns, which {@link #standardCells} fills. */
   private static final List<String> STANDARD_HEADINGS =
       List.of(
-          "turns",
-          "a second",
+          "runs",
+          "per second",
           "p50, ms",
           "p99, ms",
-          "processor, µs",
+          "CPU, µs",
           "written, bytes",
-          "others",
+          "idle systems' CPU",
           "failed");
 
-  private static final String RATIO = "rate against the first row";
+  private static final String RATIO = "throughput against the first row";
 
   /**
    * The columns that help to judge a run's quality, but are omitted from the published
@@ -38,14 +38,22 @@ public final class SampleTables {
    */
   private static final Set<String> DIAGNOSTIC_COLUMNS =
       Set.of(
-          "turns",
+          "runs",
           "written, bytes",
-          "others",
+          "idle systems' CPU",
           RATIO,
-          "client's processor, µs",
-          "compilers, % of a core",
+          "client CPU, µs",
+          "JIT, % of a core",
           "p99.9, ms",
           "slowest, ms");
+
+  /** The headings of the additional metrics that result files store under a different name. */
+  private static final Map<String, String> DETAIL_HEADINGS =
+      Map.of(
+          "client's processor, µs", "client CPU, µs",
+          "compilers, % of a core", "JIT, % of a core",
+          "keys and values, MiB a second", "keys and values, MiB/s",
+          "MB a second", "MB/s");
 
   private SampleTables() {}
 
@@ -57,7 +65,7 @@ public final class SampleTables {
     MarkdownText text = new MarkdownText();
     text.paragraph("## Flotilla `%s`", conditions.commit());
     text.paragraph(
-        "Measured on %s. Servers and load generators share one machine: %s, with %s. Flotilla's `memory` is %s. A figure is the median of the rounds, with the lowest and the highest in brackets. Processor time and written bytes are those of all servers, for one operation.",
+        "Measured on %s. Servers and load generators share one machine: %s, with %s. Flotilla's `memory` is %s. A figure is the median of the rounds, with the lowest and the highest in brackets. CPU time and bytes written are per operation, summed over all servers.",
         conditions.date(), conditions.machine(), conditions.java(), conditions.memory());
     tables(text, run, UnaryOperator.identity());
     return text.toString();
@@ -73,7 +81,7 @@ public final class SampleTables {
     long disturbed = run.samples().stream().filter(Sample::wasDisturbed).count();
     if (disturbed > 0) {
       text.paragraph(
-          "Turns that are left out, because waiting servers disturbed them: %d.", disturbed);
+          "Runs excluded because servers that should have been idle disturbed them: %d.", disturbed);
     }
     for (Experiment experiment : Experiment.values()) {
       Map<String, List<Sample>> rows = run.byRowLabel(experiment);
@@ -90,7 +98,7 @@ public final class SampleTables {
     List<String> details = details(rows);
     List<String> headings = new ArrayList<>(STANDARD_HEADINGS);
     headings.add(RATIO);
-    headings.addAll(details);
+    details.forEach(name -> headings.add(detailHeading(name)));
     List<List<String>> table = new ArrayList<>();
     table.add(List.of(cells(List.of(experiment.title()), headings)));
     List<Sample> first = rows.values().iterator().next();
@@ -101,6 +109,10 @@ public final class SampleTables {
       table.add(List.of(cells(List.of(label), values)));
     });
     return table;
+  }
+
+  private static String detailHeading(String storedName) {
+    return DETAIL_HEADINGS.getOrDefault(storedName, storedName);
   }
 
   private static List<List<String>> briefColumns(List<List<String>> table) {
@@ -132,15 +144,15 @@ public final class SampleTables {
     text.paragraph(
         "## `%s` against `%s`", ours.conditions().commit(), theirs.conditions().commit());
     text.paragraph(
-        "Each turn of the first is divided by the second's turn of the same round. A figure is the median of these ratios, with the lowest and the highest in brackets.");
+        "Each result of the first build is divided by the second build's result in the same round. A figure is the median of these ratios, with the lowest and the highest in brackets.");
     for (Experiment experiment : Experiment.values()) {
       Map<String, List<Sample>> rows = ours.byRowLabel(experiment);
       Map<String, List<Sample>> others = theirs.byRowLabel(experiment);
       Map<String, ToDoubleFunction<Sample>> columns = new LinkedHashMap<>();
-      columns.put("processor time", Sample::cpuMicros);
-      columns.put("rate", Sample::perSecond);
+      columns.put("CPU time", Sample::cpuMicros);
+      columns.put("throughput", Sample::perSecond);
       columns.put("p99", Sample::p99Millis);
-      details(rows).forEach(name -> columns.put(name, sample -> sample.detail(name)));
+      details(rows).forEach(name -> columns.put(detailHeading(name), sample -> sample.detail(name)));
       if (!rows.isEmpty()) {
         text.table(1, cells(List.of(experiment.title()), List.copyOf(columns.keySet())));
       }

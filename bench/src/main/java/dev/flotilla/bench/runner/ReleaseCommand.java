@@ -23,7 +23,7 @@ import picocli.CommandLine.Spec;
     sortOptions = false,
     description = {
       "Runs the benchmarks of the README one after the other, and writes its table and docs/internals/benchmarks.md. It takes about half an hour.",
-      "A part that fails keeps its former results, and the exit code is then 1."
+      "A part that fails keeps its previous results, and the exit code is then 1."
     })
 final class ReleaseCommand implements Callable<Integer> {
   /** Runs {@code bench/run}. */
@@ -39,7 +39,7 @@ final class ReleaseCommand implements Callable<Integer> {
       split = ",",
       paramLabel = "PART",
       description =
-          "Repeats these parts, and keeps the others: ${COMPLETION-CANDIDATES}. The last does not run by default.")
+          "Reruns these parts, and keeps the results of the others: ${COMPLETION-CANDIDATES}. The last does not run by default.")
   private List<ReleasePart> only = List.of();
 
   @Option(names = "--render", description = "Only writes the pages from the stored results.")

@@ -31,36 +31,36 @@ import picocli.CommandLine.Option;
 @Command(
     name = "backup",
     description = {
-      "Measures backups: their speed beside export and import, their memory, increments, and what backup run costs writes.",
-      "The target is a folder on the nodes' disk, without encryption. The default size needs about 12 GB there. Times include the start of the command's JVM."
+      "Measures backups: their speed compared with export and import, their memory usage, incremental backups, and the effect of backup run on writes.",
+      "The target is a directory on the nodes' disk, without encryption. The default size needs about 12 GB there. Times include the start of the command's JVM."
     })
 public final class BackupBenchmark extends Benchmark {
   private static final int MAX_MEMORY_MIB = 512;
 
   @Mixin private Timing timing = new Timing(3, 20, 45);
 
-  @Option(names = "--keys", description = "At least 100.")
+  @Option(names = "--keys", description = "Number of keys, at least 100.")
   private int keys = 3_000_000;
 
   @Option(
       names = "--value-bytes",
       paramLabel = "SIZE",
       converter = Converters.Bytes.class,
-      description = "Of random letters and digits.")
+      description = "Value size in bytes. Values are random letters and digits.")
   private int valueBytes = 256;
 
-  @Option(names = "--groups", description = "Each of three nodes in processes of their own.")
+  @Option(names = "--groups", description = "Number of groups, each with three nodes in separate processes.")
   private int groups = 3;
 
   @Option(
       names = "--clients",
-      description = "That write over the native stream as fast as they can.")
+      description = "Number of clients, which write over the native stream as fast as they can.")
   private int clients = 64;
 
   @Option(
       names = "--save",
       paramLabel = "DIR",
-      description = "A new folder that gets the two backups at the end.")
+      description = "A new directory in which to save the two backups at the end.")
   private @Nullable Path save;
 
   public BackupBenchmark(BenchWorkspace workspace) {
@@ -153,7 +153,7 @@ public final class BackupBenchmark extends Benchmark {
     Spread.ofRatios(withArchiving, withoutArchiving, Sample::perSecond)
         .ifPresent(ratio ->
             atLeast(
-                text, "writes a second with backup run / without, median", ratio.median(), 0.9));
+                text, "writes per second with backup run / without, median", ratio.median(), 0.9));
     Spread.ofRatios(withArchiving, withoutArchiving, Sample::p99Millis)
         .ifPresent(
             ratio -> atMost(text, "p99 with backup run / without, median", ratio.median(), 1.5));

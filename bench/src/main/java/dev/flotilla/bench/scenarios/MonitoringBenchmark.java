@@ -37,8 +37,8 @@ import picocli.CommandLine.Option;
 @Command(
     name = "watching",
     description = {
-      "Measures what the dashboard and the scraping of metrics cost a cluster.",
-      "Nine nodes in processes of their own, three groups, and the balancer; each protocol gets --warmup. A browser draws on the same cores here, which it would not do elsewhere: the feed alone is what the cluster pays."
+      "Measures the overhead of the dashboard and of scraping metrics.",
+      "Runs three groups on nine nodes in separate processes, and the balancer. Each protocol warms up for --warmup. Unlike in production, the browser renders on the cluster's cores, so only the event feed counts as the cluster's overhead."
     })
 public final class MonitoringBenchmark extends Benchmark {
   private static final double LEAD_IN_SECONDS = 3;
@@ -47,20 +47,20 @@ public final class MonitoringBenchmark extends Benchmark {
 
   @Option(
       names = "--clients",
-      description = "At the balancer's form, and again over the native stream.")
+      description = "Concurrent clients, first for form posts to the balancer and then for the native stream.")
   private int clients = 64;
 
   @Option(
       names = "--scrape",
       paramLabel = "TIME",
       converter = Converters.PositiveSeconds.class,
-      description = "From one scrape of all metrics pages to the next.")
+      description = "Interval between scrapes of all metrics endpoints.")
   private double scrape = 5;
 
   @Option(
       names = "--browser",
       paramLabel = "COMMAND",
-      description = "A Chromium. Without one, its turns are left out.")
+      description = "The Chromium executable. Without it, the browser runs are skipped.")
   private String browser = "chromium";
 
   public MonitoringBenchmark(BenchWorkspace workspace) {

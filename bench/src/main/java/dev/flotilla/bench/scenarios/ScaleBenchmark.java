@@ -31,8 +31,8 @@ import tools.jackson.databind.JsonNode;
 @Command(
     name = "scale",
     description = {
-      "Measures how writes grow with groups, when each node is held to the same share of a core.",
-      "Each turn starts a cluster, and warms it up for --warmup times its groups without the limit, and for half of --warmup under it. Exit code 78 without permission to make control groups."
+      "Measures how write throughput scales with groups, when every node has the same CPU limit.",
+      "Each run starts a cluster, and warms it up without the limit for --warmup per group, then with the limit for half of --warmup. Exit code 78 without permission to create cgroups."
     })
 public final class ScaleBenchmark extends Benchmark {
   private static final int EXIT_BAD_CONFIGURATION = 78;
@@ -51,13 +51,13 @@ public final class ScaleBenchmark extends Benchmark {
       splitSynopsisLabel = ",",
       defaultValue = "1,2,3,6",
       paramLabel = "N",
-      description = "The numbers of groups, each on three nodes of its own.")
+      description = "The numbers of groups to measure. Each group has three dedicated nodes.")
   private List<Integer> groups = List.of();
 
-  @Option(names = "--share", paramLabel = "PERCENT", description = "Of one core, for each node.")
+  @Option(names = "--share", paramLabel = "PERCENT", description = "CPU limit per node, as a share of one core.")
   private int share = 8;
 
-  @Option(names = "--clients", description = "For each group, over the native stream.")
+  @Option(names = "--clients", description = "Clients per group, over the native stream.")
   private int clients = 64;
 
   public ScaleBenchmark(BenchWorkspace workspace) {

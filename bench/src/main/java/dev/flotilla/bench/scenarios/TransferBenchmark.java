@@ -34,8 +34,8 @@ import picocli.CommandLine.Option;
 @Command(
     name = "transfer",
     description = {
-      "Measures what planned transfers of leadership cost requests.",
-      "Nine nodes in processes of their own, three groups, and the balancer. Latency counts from when a request was due."
+      "Measures how planned leadership transfers affect requests.",
+      "Runs three groups on nine nodes in separate processes, and the balancer. Latency is measured from each request's scheduled time."
     })
 public final class TransferBenchmark extends Benchmark {
   private static final LoadCase WRITES = new LoadCase(FlotillaDrivers.FORM, Mix.SET, Scale.CLIENTS);
@@ -44,14 +44,14 @@ public final class TransferBenchmark extends Benchmark {
 
   @Mixin private Timing timing = new Timing(3, 60, 60);
 
-  @Option(names = "--rate", description = "Form SETs that are due in a second.")
+  @Option(names = "--rate", description = "SETs per second, sent as form posts.")
   private double rate = 500;
 
   @Option(
       names = "--every",
       paramLabel = "TIME",
       converter = Converters.PositiveSeconds.class,
-      description = "Between two transfers.")
+      description = "Interval between transfers.")
   private double intervalSeconds = 2;
 
   public TransferBenchmark(BenchWorkspace workspace) {

@@ -32,8 +32,8 @@ import picocli.CommandLine.Option;
 @Command(
     name = "bench/run",
     description = {
-      "Measures the targets for the speed of HTTP, etcd's API and the Java client. The commands below measure other things, and release writes the manual's figures.",
-      "It takes 35 to 60 minutes on two cores, and nothing else should run meanwhile. Each experiment is stored as soon as it is measured. Exit code 1 if a part has failed; a missed target is a result."
+      "Checks the performance targets of HTTP, etcd's API and the Java client. The commands below measure other things, and release writes the manual's figures.",
+      "It takes 35 to 60 minutes on two cores, and nothing else should run meanwhile. Each experiment is stored as soon as it is measured. Exit code 1 if a part has failed; a missed target is not a failure."
     })
 public final class TargetsBenchmark extends Benchmark {
   private static final Duration TIMEOUT_PER_ROUND = Duration.ofMinutes(8);
@@ -72,13 +72,13 @@ public final class TargetsBenchmark extends Benchmark {
       split = ",",
       paramLabel = "PART",
       description =
-          "These parts only: size, batches, groups, stream, http, grpc, kubernetes, rivals, failover, start. The part cost, the processor time of a SET and a GET, runs only if it is named.",
+          "These parts only: size, batches, groups, stream, http, grpc, kubernetes, rivals, failover, start. The part cost, the CPU time of a SET and a GET, runs only if it is named.",
       showDefaultValue = CommandLine.Help.Visibility.NEVER)
   private List<Part> only = List.of();
 
   @Option(
       names = "--quick",
-      description = "Tries the parts with one short round and few keys. Its figures mean nothing.")
+      description = "A smoke test with one short round and few keys. The figures are not meaningful.")
   private boolean quick;
 
   // The option has no effect, and is accepted only because scripts may still pass it.
@@ -89,7 +89,7 @@ public final class TargetsBenchmark extends Benchmark {
   @Option(
       names = "--rounds",
       paramLabel = "N",
-      description = "Turns of each system in each experiment; at least 3.")
+      description = "Runs per system in each experiment; at least 3.")
   private int rounds = 3;
 
   public TargetsBenchmark(BenchWorkspace workspace) {

@@ -51,13 +51,13 @@ public abstract class Benchmark implements Callable<Integer> {
       names = "--against",
       paramLabel = "CHECKOUT",
       description =
-          "Another built checkout, which gets the same load in turns with this one. May be given twice. Prints the ratios.")
+          "Another built checkout, which alternates with this one under the same load. May be given twice. Prints the ratios.")
   protected @Nullable List<Path> against;
 
   @Option(
       names = "--memory",
       paramLabel = "SIZE",
-      description = "The setting of each of Flotilla's processes.")
+      description = "The memory setting of each Flotilla process.")
   protected String memory = "1GiB";
 
   @Option(names = "--render", description = "Only prints the results of the last run.")

@@ -8,21 +8,21 @@ import picocli.CommandLine.Option;
  * same length. Times are in seconds.
  */
 public final class Timing {
-  @Option(names = "--rounds", paramLabel = "N", description = "Turns of each entrant.")
+  @Option(names = "--rounds", paramLabel = "N", description = "Runs per measured configuration.")
   public int rounds;
 
   @Option(
       names = "--seconds",
       paramLabel = "TIME",
       converter = Converters.PositiveSeconds.class,
-      description = "Of each turn: seconds, or a duration such as 2m.")
+      description = "Length of each run: seconds, or a duration such as 2m.")
   public double seconds;
 
   @Option(
       names = "--warmup",
       paramLabel = "TIME",
       converter = Converters.Seconds.class,
-      description = "Of load that is not measured.")
+      description = "Length of the warm-up, which is not measured.")
   public double warmup;
 
   public Timing(int rounds, double seconds, double warmup) {

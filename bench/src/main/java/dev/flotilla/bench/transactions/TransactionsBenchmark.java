@@ -40,8 +40,8 @@ import picocli.CommandLine.Option;
 @Command(
     name = "transactions",
     description = {
-      "Measures transactions against single requests, and transfers against etcd and sharded MongoDB.",
-      "Three groups get --warmup of the chosen loads in rotation, and each rival an eighth of it. A rival that is not installed is left out; the variable MONGOD may name that program."
+      "Compares transactions with single requests, and account transfers with etcd and sharded MongoDB.",
+      "Three groups warm up for --warmup, with the selected workloads in rotation, and each other system for an eighth of that time. A system that is not installed is skipped; the environment variable MONGOD can name MongoDB's executable."
     })
 public final class TransactionsBenchmark extends Benchmark {
   static final double LEAD_IN_SECONDS = 0.3;
@@ -91,20 +91,20 @@ public final class TransactionsBenchmark extends Benchmark {
       split = ",",
       defaultValue = ETCD + "," + MONGODB,
       paramLabel = "SYSTEM",
-      description = "Those that get the transfers too, or none.")
+      description = "The systems to compare transfers with, or none.")
   private List<String> rivals = List.of();
 
-  @Option(names = "--nodes", paramLabel = "N", description = "That host the three groups.")
+  @Option(names = "--nodes", paramLabel = "N", description = "Number of nodes that host the three groups.")
   private int nodes = 3;
 
-  @Option(names = "--keys", paramLabel = "N", description = "Keys, and accounts for transfers.")
+  @Option(names = "--keys", paramLabel = "N", description = "Number of keys, and of accounts for transfers.")
   private int keys = 10_000;
 
   @Option(
       names = "--timeout",
       paramLabel = "TIME",
       converter = Converters.PositiveSeconds.class,
-      description = "Of a transaction in the part contention. It can only pass in a longer turn.")
+      description = "Transaction timeout in the part contention. It can expire only in a run that lasts longer.")
   private double timeout = 2;
 
   private final MongoStarter mongo =

@@ -19,7 +19,7 @@ final class GrowthPageTest {
                 turn(GrowthTrial.DURING_MOVE, 2, 160, 20, 0, Map.of())))
         .contains("a move, against before it | 0.85 (0.80–0.90) | 2 | ≥ 0.8 | met |")
         .contains("their p99, against before it | 2.50 (2.00–3.00) | 2 | ≤ 2 | missed |")
-        .doesNotContain("announces", "backup");
+        .doesNotContain("estimated remaining", "backup");
   }
 
   @Test

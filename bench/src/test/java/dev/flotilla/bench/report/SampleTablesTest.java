@@ -27,7 +27,7 @@ final class SampleTablesTest {
             turn(2, "one", 200, 70, 4));
 
     assertThat(SampleTables.section(run))
-        .contains("| failed | rate against the first row | scrapes |")
+        .contains("| failed | throughput against the first row | scrapes |")
         .contains(
             "| Flotilla, one | 2 × 4 s | 150 (100–200) | 1.00 | 2.00 (2.00–2.00) | 60.0 | 300 | 0 % | 7 | – | 1.50 |")
         .contains("| 25.0 | 300 | 0 % | 0 | 2.50 (2.00–3.00) | 1.50 |")
@@ -37,7 +37,7 @@ final class SampleTablesTest {
   @Test
   void theManualLeavesOutEmptyColumnsButNoFailure() {
     assertThat(brief(turn(1, "one", 100, 0, 0)))
-        .contains("posts | a second | p50, ms | p99, ms | scrapes |");
+        .contains("posts | per second | p50, ms | p99, ms | scrapes |");
     assertThat(brief(turn(1, "one", 100, 0, 3))).contains("| p99, ms | failed | scrapes |");
   }
 
@@ -76,7 +76,7 @@ final class SampleTablesTest {
             turn(3, "one", 200, 30, 0));
 
     assertThat(SampleTables.comparison(ours, theirs))
-        .contains("`new` against `old`", "| processor time | rate | p99 | scrapes |")
+        .contains("`new` against `old`", "| CPU time | throughput | p99 | scrapes |")
         .contains("| Flotilla, one | 1.00 (0.90–2.00) | 0.50 (0.50–0.50) |")
         .contains("| Flotilla, ours only | – | – | – | – |");
   }

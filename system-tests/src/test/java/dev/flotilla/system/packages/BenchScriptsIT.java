@@ -47,7 +47,7 @@ final class BenchScriptsIT {
           new Script("bench/run transactions --rivals none --rounds 1" + BRIEFLY, "two groups"),
           new Script("bench/run redis --only set,waking --rivals none --rounds 1" + BRIEFLY, "SET"),
           new Script("bench/run growth --only idle --rounds 1" + BRIEFLY, "without a request"),
-          new Script("bench/run release --help", "Repeats these parts"),
+          new Script("bench/run release --help", "Reruns these parts"),
           new Script("bench/backup/run --keys 2000 --groups 1 --rounds 1" + BRIEFLY, "restore"));
 
   @TempDir private Path folder;
