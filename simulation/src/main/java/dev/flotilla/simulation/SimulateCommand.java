@@ -47,7 +47,7 @@ public final class SimulateCommand implements Callable<Integer> {
   @Option(
       names = "--seeds",
       paramLabel = "COUNT",
-      description = "How many runs (default: ${DEFAULT-VALUE}).")
+      description = "Number of runs (default: ${DEFAULT-VALUE}).")
   private long seeds = 1_000;
 
   @Option(
@@ -71,7 +71,7 @@ public final class SimulateCommand implements Callable<Integer> {
       names = "--without",
       split = ",",
       paramLabel = "FAULT",
-      description = "Faults to leave out: ${COMPLETION-CANDIDATES}.")
+      description = "Faults to exclude: ${COMPLETION-CANDIDATES}.")
   private Set<Fault.Kind> without = EnumSet.noneOf(Fault.Kind.class);
 
   @Option(names = "--as-it-is", description = "Report a failing run without minimising it.")

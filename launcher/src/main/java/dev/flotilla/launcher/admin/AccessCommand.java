@@ -105,8 +105,8 @@ public final class AccessCommand implements Callable<Integer> {
   @Command(
       name = "recover",
       description = {
-        "Prints a new token for root when all of them are lost, and enables access control.",
-        "It needs no token: it talks to the nodes, with the admin certificate if they have TLS."
+        "Prints a new token for root when all its tokens are lost, and enables access control.",
+        "It needs no token: it connects to the nodes, with the admin certificate if they have TLS."
       })
   int recover(@Mixin ClusterOptions options) {
     try (ClusterConnection cluster = options.connect(Duration.ofSeconds(3), false)) {
@@ -166,7 +166,7 @@ public final class AccessCommand implements Callable<Integer> {
 
   @Command(
       name = "remove-user",
-      description = "Removes a user. Open connections lose their rights.")
+      description = "Removes a user. Open connections lose their permissions.")
   int removeUser(
       @Mixin ClientOptions options,
       @Parameters(paramLabel = "USER", description = "The user's name.") String user) {
@@ -174,7 +174,7 @@ public final class AccessCommand implements Callable<Integer> {
         options, "Removed " + user + ".", Json.object("action", "remove-user", "user", user));
   }
 
-  @Command(name = "grant-role", description = "Gives a user another role.")
+  @Command(name = "grant-role", description = "Grants a role to a user.")
   int grantRole(
       @Mixin ClientOptions options,
       @Parameters(paramLabel = "USER", description = "The user's name.") String user,
@@ -185,7 +185,7 @@ public final class AccessCommand implements Callable<Integer> {
         Json.object("action", "grant-role", "user", user, "role", role));
   }
 
-  @Command(name = "revoke-role", description = "Takes a role from a user.")
+  @Command(name = "revoke-role", description = "Revokes a role from a user.")
   int revokeRole(
       @Mixin ClientOptions options,
       @Parameters(paramLabel = "USER", description = "The user's name.") String user,
@@ -196,26 +196,25 @@ public final class AccessCommand implements Callable<Integer> {
         Json.object("action", "revoke-role", "user", user, "role", role));
   }
 
-  @Command(name = "grant", description = "Grants rights to a role, creating the role if needed.")
+  @Command(name = "grant", description = "Grants permissions to a role, creating the role if needed.")
   int grant(
       @Mixin ClientOptions options,
       @Parameters(paramLabel = "ROLE", description = "The role's name.") String role,
       @Option(
               names = "--read",
               paramLabel = "PREFIX",
-              description = "Allows reading keys with this prefix; \"\" = all keys.")
+              description = "Allows reading keys with this prefix; \"\" means all keys.")
           @Nullable String read,
       @Option(
               names = "--write",
               paramLabel = "PREFIX",
-              description = "Allows writing keys with this prefix. Conditional writes need both.")
+              description = "Allows writing keys with this prefix. Conditional writes also need --read.")
           @Nullable String write,
       @Option(
               names = "--level",
               paramLabel = "LEVEL",
               description =
-                  "observe: status and metrics. operate: also changes of groups, nodes and leaders,"
-                      + " fault injection and compaction. admin: everything.")
+                  "The privilege level. observe: status and metrics. operate: also changes of groups, nodes and leaders, fault injection and compaction. admin: everything.")
           @Nullable String level) {
     Map<String, @Nullable Object> fields =
         Json.object("action", "grant", "role", role, "read", read, "write", write, "level", level);

@@ -29,7 +29,7 @@ import tools.jackson.databind.JsonNode;
     commandListHeading = "%nTo change them:%n",
     footer = {
       "  flotilla balancers",
-      "  flotilla balancers remove b3     forgets one that is gone for good"
+      "  flotilla balancers remove b3     unregisters a decommissioned balancer"
     })
 public final class BalancersCommand implements Callable<Integer> {
   private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(3);
@@ -72,7 +72,7 @@ public final class BalancersCommand implements Callable<Integer> {
 
   @Command(
       name = "remove",
-      description = "Forgets a balancer that no longer runs. It registers again if it starts.")
+      description = "Unregisters a balancer that no longer runs. It registers again if it starts.")
   int remove(
       @Mixin ClientOptions options,
       @Parameters(paramLabel = "NAME", description = "The balancer's name.") String name) {

@@ -55,13 +55,13 @@ public interface ClusterCommands {
   @Command(
       name = "status",
       description = {
-        "Shows every node and group, what moves, what is wrong and what to do.",
-        "Exit code 5 when a group takes no writes."
+        "Shows every node and group, running migrations, and problems with their remedies.",
+        "Exit code 5 when a group accepts no writes."
       },
       footer = {
-        "  flotilla status                      of the cluster in ./flotilla-data",
+        "  flotilla status                      the cluster in ./flotilla-data",
         "  flotilla status --hash               with each replica's state hash; see flotilla verify",
-        "  flotilla status -c prod.yaml         of a cluster that runs elsewhere",
+        "  flotilla status -c prod.yaml         a remote cluster",
         "  flotilla status -c http://host:8080  groups and leaders, as a balancer sees them"
       })
   default int status(

@@ -45,7 +45,7 @@ import picocli.CommandLine.Option;
     },
     footer = {
       "  flotilla init --cluster cluster.yaml",
-      "  flotilla init --cluster cluster.yaml --timeout 5m      waits longer for nodes that start"
+      "  flotilla init --cluster cluster.yaml --timeout 5m      waits longer for nodes to start"
     })
 public final class InitCommand implements Callable<Integer> {
   private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(2);

@@ -39,8 +39,8 @@ import picocli.CommandLine.Parameters;
     },
     commandListHeading = "%nTo change them:%n",
     footer = {
-      "  flotilla members                      of every group",
-      "  flotilla members g1                   of one",
+      "  flotilla members                      lists the members of every group",
+      "  flotilla members g1                   lists the members of g1",
       "  flotilla node n10                     starts a new node, which registers itself",
       "  flotilla members add g1 n10           adds it",
       "  flotilla members replace g1 n3 n10    adds n10 and removes n3",
@@ -57,7 +57,7 @@ public final class MembersCommand implements Callable<Integer> {
 
   @Mixin private ClusterOptions options = new ClusterOptions();
 
-  @Parameters(paramLabel = "GROUP", arity = "0..1", description = "As in g1. Default: all groups.")
+  @Parameters(paramLabel = "GROUP", arity = "0..1", description = "The group, as in g1. Default: all groups.")
   private @Nullable String group;
 
   private final Terminal terminal;
@@ -87,7 +87,7 @@ public final class MembersCommand implements Callable<Integer> {
       @Parameters(
               paramLabel = "GROUP",
               arity = "0..1",
-              description = "As in g1. Default: all groups.")
+              description = "The group, as in g1. Default: all groups.")
           @Nullable String group) {
     try (ClusterConnection cluster = options.connect(STATUS_TIMEOUT, false)) {
       String groupFilter = group == null ? null : cluster.config().groupNamed(group).name();
@@ -171,7 +171,7 @@ public final class MembersCommand implements Callable<Integer> {
   int add(
       @Mixin ClusterOptions options,
       @Mixin NewMemberOptions newMember,
-      @Parameters(index = "0", paramLabel = "GROUP", description = "As in g1.") String group,
+      @Parameters(index = "0", paramLabel = "GROUP", description = "The group, as in g1.") String group,
       @Parameters(index = "1", paramLabel = "NODE", description = "The new member, as in n10.")
           String node)
       throws InterruptedException {
@@ -192,7 +192,7 @@ public final class MembersCommand implements Callable<Integer> {
       footer = "  flotilla members remove g1 n3")
   int remove(
       @Mixin ClusterOptions options,
-      @Parameters(index = "0", paramLabel = "GROUP", description = "As in g1.") String group,
+      @Parameters(index = "0", paramLabel = "GROUP", description = "The group, as in g1.") String group,
       @Parameters(index = "1", paramLabel = "NODE", description = "The member to remove, as in n3.")
           String node)
       throws InterruptedException {
@@ -216,7 +216,7 @@ public final class MembersCommand implements Callable<Integer> {
   int replace(
       @Mixin ClusterOptions options,
       @Mixin NewMemberOptions newMember,
-      @Parameters(index = "0", paramLabel = "GROUP", description = "As in g1.") String group,
+      @Parameters(index = "0", paramLabel = "GROUP", description = "The group, as in g1.") String group,
       @Parameters(index = "1", paramLabel = "OLD", description = "The member to remove, as in n3.")
           String old,
       @Parameters(index = "2", paramLabel = "NEW", description = "The new member, as in n10.")
@@ -231,7 +231,7 @@ public final class MembersCommand implements Callable<Integer> {
     @Option(
         names = "--address",
         paramLabel = "HOST:PORT",
-        description = "The new member's gRPC address. Default: as the cluster file says.")
+        description = "The new member's gRPC address. Default: its address in the cluster file.")
     private @Nullable String address;
 
     @Option(

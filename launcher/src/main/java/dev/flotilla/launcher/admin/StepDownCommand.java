@@ -48,7 +48,7 @@ public final class StepDownCommand implements Callable<Integer> {
 
   @Mixin private ClientOptions options = new ClientOptions();
 
-  @Parameters(paramLabel = "GROUP|NODE", description = "As in g1, or n1.")
+  @Parameters(paramLabel = "GROUP|NODE", description = "A group or a node, as in g1 or n1.")
   private String target = "";
 
   private final Terminal terminal;

@@ -36,14 +36,14 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "upgrade",
     description = {
-      "Shows which version each process runs; with finalize, ends an upgrade.",
+      "Shows which version each process runs; with finalize, completes an upgrade.",
       "",
       "Restart the nodes one at a time with the new version, then the balancers. Until you",
-      "finalize, any of them can go back, and what is new in this version is switched off.",
-      "Finalizing needs every member of every group, cannot be undone, and may be repeated."
+      "finalize, any of them can be rolled back, and this version's new features are disabled.",
+      "Finalizing needs every member of every group, cannot be undone, and is safe to repeat."
     },
     footer = {
-      "  flotilla upgrade                    versions, the cluster's level, clients of release 0.1",
+      "  flotilla upgrade                    versions, the feature level, clients of release 0.1",
       "  flotilla upgrade finalize           after every process runs the new version",
       "  flotilla upgrade finalize -c prod.yaml"
     })
@@ -56,10 +56,10 @@ public final class UpgradeCommand implements Callable<Integer> {
 
   @Mixin private ClusterOptions options = new ClusterOptions();
 
-  @Parameters(paramLabel = "finalize", arity = "0..1", description = "Raises the cluster's level.")
+  @Parameters(paramLabel = "finalize", arity = "0..1", description = "Raises the cluster's feature level.")
   private @Nullable String action;
 
-  @Option(names = "--force", description = "Finalizes although a balancer runs an earlier release.")
+  @Option(names = "--force", description = "Finalizes even if a balancer runs an earlier release.")
   private boolean force;
 
   private final Terminal terminal;

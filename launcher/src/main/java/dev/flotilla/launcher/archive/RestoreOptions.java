@@ -36,30 +36,30 @@ public final class RestoreOptions {
       names = "--to",
       paramLabel = "TIME|BACKUP|end",
       description =
-          "The newest cut at or before a time such as 2026-03-01T14:04:00Z or -5m, one backup, or all that was archived. Default: latest, the newest cut.")
+          "What to restore: the newest restore point at or before a time such as 2026-03-01T14:04:00Z or -5m, one backup, or the whole archived log (end). Default: latest, the newest restore point.")
   private @Nullable String to;
 
   @Option(
       names = "--generation",
       paramLabel = "NAME",
-      description = "Which generation in the target, if several have the point.")
+      description = "The generation (timeline) to restore, if several in the target contain the restore point.")
   private @Nullable String generation;
 
   @Option(
       names = "--shift-ttl",
-      description = "Keys keep the time to live that they had left, instead of their deadline.")
+      description = "Preserves each key's remaining TTL instead of its absolute expiry time.")
   private boolean shiftTtl;
 
   @Option(
       names = "--floor",
       paramLabel = "NUMBER",
       description =
-          "Revisions continue at this number or above. Needed only if lost writes had revisions above the microseconds since 1970.")
+          "The minimum for new revisions. Needed only if lost writes had revisions above the Unix time in microseconds.")
   private long floor;
 
   @Option(
       names = "--partial",
-      description = "With RDB files: founds the cluster although keys are left out or duplicated.")
+      description = "With RDB files: bootstraps the cluster even if keys are skipped or duplicated.")
   private boolean partial;
 
   @Mixin private TargetOptions target = new TargetOptions();

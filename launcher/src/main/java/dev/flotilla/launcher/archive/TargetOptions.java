@@ -32,7 +32,7 @@ import picocli.CommandLine.Spec;
  * these options.
  */
 public final class TargetOptions {
-  public static final String TARGET_HELP = "A folder, or s3://BUCKET/PREFIX.";
+  public static final String TARGET_HELP = "A directory, or s3://BUCKET/PREFIX.";
 
   private static final String TOKEN_FILE_VARIABLE = "AWS_WEB_IDENTITY_TOKEN_FILE";
 
@@ -70,28 +70,28 @@ public final class TargetOptions {
 
   @Option(
       names = "--s3-virtual-host",
-      description = "Names the bucket in the endpoint's host name instead of its path.")
+      description = "Uses virtual-hosted-style URLs, with the bucket in the host name instead of the path.")
   private boolean virtualHost;
 
   @Option(
       names = "--s3-credentials",
       paramLabel = "SOURCE",
       description =
-          "environment (AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_ROLE_ARN and AWS_WEB_IDENTITY_TOKEN_FILE), or the role of the instance or the container. Default: environment.")
+          "The source of credentials: environment (AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_ROLE_ARN and AWS_WEB_IDENTITY_TOKEN_FILE), or the role of the instance or the container. Default: environment.")
   private CredentialSource credentials = CredentialSource.environment;
 
   @Option(
       names = "--s3-sse",
       paramLabel = "ALGORITHM",
       description =
-          "Asks the server to encrypt each upload, where a policy demands that: AES256, aws:kms or aws:kms:dsse. Default: FLOTILLA_BACKUP_SSE if set.")
+          "Requests server-side encryption of each upload, where a policy requires it: AES256, aws:kms or aws:kms:dsse. Default: FLOTILLA_BACKUP_SSE if set.")
   private @Nullable String sse;
 
   @Option(
       names = "--s3-sse-kms-key",
       paramLabel = "KEY",
       description =
-          "The id or ARN of the server's key for that; alone it means aws:kms. Default: FLOTILLA_BACKUP_SSE_KMS_KEY if set.")
+          "The id or ARN of the KMS key for server-side encryption. Without --s3-sse, it implies aws:kms. Default: FLOTILLA_BACKUP_SSE_KMS_KEY if set.")
   private @Nullable String kmsKey;
 
   @Spec private CommandSpec command = CommandSpec.create();

@@ -10,14 +10,15 @@ import picocli.CommandLine.Command;
     name = "backup",
     synopsisSubcommandLabel = "COMMAND",
     description = {
-      "Takes backups, archives the log, and looks after a backup target.",
+      "Takes backups, archives the log, and manages a backup target.",
       "",
-      "A backup is one instant of all groups: both keyspaces, leases, users and roles. The cluster",
-      "keeps serving meanwhile. A target is a folder or s3://BUCKET/PREFIX; flotilla restore reads it."
+      "A backup is a point-in-time snapshot of all groups: both keyspaces, leases, users and roles. The",
+      "cluster keeps serving meanwhile. A target is a directory or s3://BUCKET/PREFIX; flotilla restore",
+      "reads it."
     },
     footer = {
-      "  flotilla backup create backups                 one backup into a folder",
-      "  flotilla backup run backups --keep 14d         backups, and every five seconds between them",
+      "  flotilla backup create backups                 one backup into a directory",
+      "  flotilla backup run backups --keep 14d         backups, and a restore point every five seconds",
       "  flotilla backup list backups                   the times that can be restored",
       "  flotilla backup key create backup.key",
       "  flotilla backup create s3://acme/flotilla --key backup.key --s3-region eu-west-1"

@@ -32,8 +32,8 @@ import picocli.CommandLine.Parameters;
     description = {
       "Takes one backup while the cluster keeps serving.",
       "",
-      "It has every write that was acknowledged before the command began. Files that the target",
-      "has already are not sent again. An interrupted command can be repeated."
+      "The backup contains every write that was acknowledged before the command began. Files that the",
+      "target already has are not uploaded again. An interrupted command can be repeated."
     })
 final class BackupCreateCommand implements Callable<Integer> {
   @Parameters(paramLabel = "TARGET", description = TargetOptions.TARGET_HELP)

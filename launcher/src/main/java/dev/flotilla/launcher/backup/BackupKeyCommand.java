@@ -13,7 +13,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "key",
     synopsisSubcommandLabel = "COMMAND",
-    description = "Makes and rotates the key that encrypts backups.")
+    description = "Creates and rotates the key that encrypts backups.")
 final class BackupKeyCommand {
   private final Terminal terminal;
 
@@ -21,7 +21,7 @@ final class BackupKeyCommand {
     this.terminal = terminal;
   }
 
-  @Command(name = "create", description = "Writes a new key file. It never replaces one.")
+  @Command(name = "create", description = "Writes a new key file. Never overwrites an existing file.")
   int create(@Parameters(paramLabel = "FILE", description = "The key file.") Path file) {
     try {
       PluginLoader.load().createKey(file);
@@ -38,7 +38,7 @@ final class BackupKeyCommand {
   @Command(
       name = "rotate",
       description =
-          "Adds a key for new backups to a key file. The earlier keys stay, for earlier backups.")
+          "Adds a key for new backups to a key file. Earlier keys are kept for earlier backups.")
   int rotate(@Parameters(paramLabel = "FILE", description = "The key file.") Path file) {
     try {
       int keyCount = PluginLoader.load().rotateKey(file);

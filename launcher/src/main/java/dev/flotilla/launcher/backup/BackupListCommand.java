@@ -41,13 +41,14 @@ import picocli.CommandLine.Parameters;
     description = {
       "Shows a target's backups, the times that can be restored, and the gaps. Needs no cluster.",
       "",
-      "It notices objects that are missing or have the wrong size. flotilla backup verify reads them."
+      "It detects objects that are missing or have the wrong size. flotilla backup verify checks their",
+      "contents."
     })
 final class BackupListCommand implements Callable<Integer> {
   @Parameters(paramLabel = "TARGET", description = TargetOptions.TARGET_HELP)
   private String target = "";
 
-  @Option(names = "--generation", paramLabel = "NAME", description = "Only this generation.")
+  @Option(names = "--generation", paramLabel = "NAME", description = "Includes only this generation (timeline).")
   private @Nullable String generationFilter;
 
   @Mixin private TargetOptions targetOptions = new TargetOptions();

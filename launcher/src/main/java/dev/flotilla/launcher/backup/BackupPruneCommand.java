@@ -39,9 +39,9 @@ import picocli.CommandLine.Parameters;
     description = {
       "Deletes old backups, and the objects that no other backup needs.",
       "",
-      "The newest whole backup always stays: before one goes, a later one is read back. Generations",
-      "from before a restore stay until you name them with --drop. While flotilla backup run writes",
-      "to the target, it prunes by itself."
+      "The newest intact backup is always kept: before a backup is deleted, a later one is read back.",
+      "Generations from before a restore are kept until you name them with --drop. While flotilla",
+      "backup run writes to the target, it prunes automatically."
     })
 final class BackupPruneCommand implements Callable<Integer> {
   @Parameters(paramLabel = "TARGET", description = TargetOptions.TARGET_HELP)
@@ -51,7 +51,7 @@ final class BackupPruneCommand implements Callable<Integer> {
       names = "--keep",
       paramLabel = "PERIOD",
       converter = OptionConverters.Period.class,
-      description = "How far back every time stays restorable, such as 14d. 1m is a minute.")
+      description = "Retention period for point-in-time recovery, such as 14d. 1m is a minute.")
   private @Nullable Duration retention;
 
   @Option(
@@ -62,7 +62,7 @@ final class BackupPruneCommand implements Callable<Integer> {
 
   @Option(
       names = "--allow-last",
-      description = "With --drop: deletes it even if no whole backup remains.")
+      description = "With --drop: deletes even if no intact backup remains.")
   private boolean allowLast;
 
   @Option(names = "--dry-run", description = "Only shows what would be deleted.")

@@ -27,11 +27,12 @@ import picocli.CommandLine.Parameters;
     description = {
       "Tells the cluster to expect no more backups in a target.",
       "",
-      "Its age leaves the status, and its alert ends. The target is not touched and need not exist.",
-      "Stop its flotilla backup run first. A later backup brings the target back."
+      "The status no longer shows the target's age, and its alert clears. The target is not accessed",
+      "and need not exist.",
+      "Stop its flotilla backup run first. A later backup registers the target again."
     })
 final class BackupRetireCommand implements Callable<Integer> {
-  @Parameters(paramLabel = "TARGET", description = "As flotilla status names it.")
+  @Parameters(paramLabel = "TARGET", description = "The target, as flotilla status shows it.")
   private String target = "";
 
   @Mixin private ClusterOption cluster = new ClusterOption();

@@ -50,8 +50,9 @@ import picocli.CommandLine.Parameters;
     description = {
       "Takes backups, archives the log and prunes, until it is stopped.",
       "",
-      "Any time since the oldest kept backup can then be restored, to about five seconds. While the",
-      "target is down, the log waits in the spool; writes to the cluster never wait."
+      "Any time since the oldest retained backup can then be restored, to within about five seconds.",
+      "While the target is down, the log is buffered in the spool directory; writes to the cluster",
+      "never wait."
     })
 final class BackupRunCommand implements Callable<Integer> {
   private static final Duration MIN_CUT_PERIOD = Duration.ofMillis(100);
@@ -71,41 +72,41 @@ final class BackupRunCommand implements Callable<Integer> {
       names = "--every",
       paramLabel = "PERIOD",
       converter = OptionConverters.Period.class,
-      description = "Time between two backups. Default: 24h.")
+      description = "Interval between backups. Default: 24h.")
   private Duration backupInterval = Duration.ofHours(24);
 
   @Option(
       names = "--keep",
       paramLabel = "PERIOD",
       converter = OptionConverters.Period.class,
-      description = "How far back every time stays restorable. Default: 14d.")
+      description = "Retention period for point-in-time recovery. Default: 14d.")
   private Duration retention = Duration.ofDays(14);
 
   @Option(
       names = "--cut-every",
       paramLabel = "DURATION",
       converter = OptionConverters.Timeout.class,
-      description = "Time between two restorable points, from 100ms to 30s. Default: 5s.")
+      description = "Interval between restore points, from 100ms to 30s. Default: 5s.")
   private Duration cutInterval = Duration.ofSeconds(5);
 
   @Option(
       names = "--prune-every",
       paramLabel = "PERIOD",
       converter = OptionConverters.Period.class,
-      description = "Time between two rounds of pruning and of merging small objects. Default: 1h.")
+      description = "Interval between rounds of pruning and of merging small objects. Default: 1h.")
   private Duration pruneInterval = Duration.ofHours(1);
 
   @Option(
       names = "--spool",
       paramLabel = "DIR",
-      description = "Where the log waits for the target. Default: ./flotilla-spool.")
+      description = "The directory that buffers the log until it is uploaded. Default: ./flotilla-spool.")
   private Path spool = Path.of("flotilla-spool");
 
   @Option(
       names = "--spool-limit",
       paramLabel = "SIZE",
       converter = OptionConverters.Size.class,
-      description = "The most that the spool holds. Default: 1GiB.")
+      description = "Maximum size of the spool. Default: 1GiB.")
   private long spoolLimit = 1L << 30;
 
   @Mixin private TargetOptions targetOptions = new TargetOptions();

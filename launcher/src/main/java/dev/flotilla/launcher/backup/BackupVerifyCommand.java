@@ -37,12 +37,12 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "verify",
     description =
-        "Reads all of a target, and names every object that is missing or damaged. Needs no cluster.")
+        "Reads a whole target, and reports every missing or damaged object. Needs no cluster.")
 final class BackupVerifyCommand implements Callable<Integer> {
   @Parameters(paramLabel = "TARGET", description = TargetOptions.TARGET_HELP)
   private String target = "";
 
-  @Option(names = "--generation", paramLabel = "NAME", description = "Only this generation.")
+  @Option(names = "--generation", paramLabel = "NAME", description = "Includes only this generation (timeline).")
   private @Nullable String generationFilter;
 
   @Option(
@@ -55,7 +55,7 @@ final class BackupVerifyCommand implements Callable<Integer> {
       names = "--work-dir",
       paramLabel = "DIR",
       description =
-          "Where --deep replays; it needs room for twice a backup. Default: the system's temporary folder.")
+          "The working directory for --deep, with free space for twice a backup's size. Default: the system's temporary directory.")
   private @Nullable Path workDirectory;
 
   @Mixin private TargetOptions targetOptions = new TargetOptions();

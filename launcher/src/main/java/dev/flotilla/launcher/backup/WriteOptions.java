@@ -12,13 +12,13 @@ final class WriteOptions {
   @Option(
       names = "--no-encryption",
       description =
-          "Allows S3 without --key, although a backup has all data and the hashes of passwords.")
+          "Allows S3 without --key, although a backup contains all data and the password hashes.")
   private boolean noEncryption;
 
   @Option(
       names = "--no-read-back",
       description =
-          "Shares the objects of earlier backups without reading and checking them. Saves downloads.")
+          "Reuses the objects of earlier backups without reading and checking them. Saves downloads.")
   private boolean noReadBack;
 
   /**

@@ -54,7 +54,7 @@ public final class ClientOptions {
       names = "--timeout",
       paramLabel = "TIME",
       converter = OptionConverters.Timeout.class,
-      description = "How long to wait for an answer, as in 500ms or 10s. Default: 10s.")
+      description = "How long to wait for a response, as in 500ms or 10s. Default: 10s.")
   private Duration timeout = DEFAULT_TIMEOUT;
 
   @Mixin private OutputOption output = new OutputOption();

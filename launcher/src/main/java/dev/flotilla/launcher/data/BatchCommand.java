@@ -35,12 +35,13 @@ import tools.jackson.databind.node.ObjectNode;
       "",
       "With --json a line is an operation of POST /v1/kv:batch: an object of op (put, get, delete, add,",
       "touch), key, value, ttl, delta, min, max, if_revision, if_absent, if_present, return_value.",
-      "key_base64 and value_base64 take any bytes. The route's whole body, {\"ops\":[...]}, is read too.",
+      "key_base64 and value_base64 take any bytes. The route's whole body, {\"ops\":[...]}, is also",
+      "accepted.",
       "Blank lines and those that begin with # are skipped.",
       "",
       "Lines are sent in batches of up to 1000. Operations on one key run in order, others",
       "concurrently. A batch is not a transaction: each line succeeds or fails independently.",
-      "For all or nothing, see flotilla txn.",
+      "For atomicity, see flotilla txn.",
       "A missing key is not a failure. Exit code 1 if a line failed. If a response is lost,",
       "the rest is not sent, and nothing is sent twice."
     },
@@ -61,7 +62,7 @@ public final class BatchCommand implements Callable<Integer> {
   @Parameters(
       paramLabel = "FILE",
       arity = "0..1",
-      description = "The input file. Default, and for -: standard input.")
+      description = "The input file. Reads standard input if omitted or -.")
   private @Nullable Path file;
 
   private final Terminal terminal;

@@ -27,16 +27,17 @@ import tools.jackson.databind.JsonNode;
 @Command(
     name = "du",
     description = {
-      "Counts the keys and bytes under a prefix by folder, and names the largest keys.",
-      "A folder ends at the next / or : of a key. Bytes are those of names, values and a collection's parts, in one replica and before compression.",
+      "Counts keys and bytes by key prefix, and lists the largest keys.",
+      "Keys are grouped by their prefix up to the next / or : (the column FOLDER). Sizes include key",
+      "names, values and a collection's internal records, for one replica and before compression.",
       "",
-      "It reads every key under the prefix that you may read, and gives way to clients.",
-      "The keys of etcd's API are not counted."
+      "It scans every key under PREFIX that you may read, at a lower priority than client requests.",
+      "Keys in etcd keyspaces are not counted."
     },
     footer = {
       "  flotilla du                         all keys",
       "  flotilla du redis/0/                Redis's database 0",
-      "  flotilla du redis/0/ --depth 2      folders such as cache:page:",
+      "  flotilla du redis/0/ --depth 2      prefixes such as cache:page:",
       "  flotilla du user/ --largest 50 -o json"
     })
 public final class DuCommand implements Callable<Integer> {
@@ -47,19 +48,19 @@ public final class DuCommand implements Callable<Integer> {
   @Option(
       names = "--depth",
       paramLabel = "N",
-      description = "How many segments a folder has beyond the prefix, up to 16. Default: 1.")
+      description = "Number of key segments after PREFIX to group by, up to 16. Default: 1.")
   private int depth = 1;
 
   @Option(
       names = "--limit",
       paramLabel = "N",
-      description = "How many of the largest folders to name, up to 1000. Default: 20.")
+      description = "How many of the largest prefixes to list, up to 1000. Default: 20.")
   private int limit = 20;
 
   @Option(
       names = "--largest",
       paramLabel = "N",
-      description = "How many of the largest keys to name, up to 100. Default: 10.")
+      description = "How many of the largest keys to list, up to 100. Default: 10.")
   private int largest = 10;
 
   @Parameters(

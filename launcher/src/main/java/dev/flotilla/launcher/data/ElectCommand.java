@@ -35,7 +35,7 @@ import picocli.CommandLine.Spec;
 public final class ElectCommand implements Callable<Integer> {
   @Mixin private ClientOptions options = new ClientOptions();
 
-  @Parameters(index = "0", paramLabel = "NAME", description = "The election.")
+  @Parameters(index = "0", paramLabel = "NAME", description = "The election's name.")
   private String name = "";
 
   @Parameters(

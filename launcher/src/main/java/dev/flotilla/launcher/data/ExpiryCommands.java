@@ -24,7 +24,7 @@ public interface ExpiryCommands {
   @Command(
       name = "ttl",
       description = {
-        "Prints the time that a key has left, or none if it does not expire.",
+        "Prints a key's remaining time to live, or none if it does not expire.",
         "Exit code 3 when there is no such key."
       },
       footer = {"  flotilla ttl session", "  flotilla ttl -o json session      in milliseconds"})
@@ -64,7 +64,7 @@ public interface ExpiryCommands {
       @Parameters(
               index = "1",
               paramLabel = "TIME",
-              description = "How long it lives from now on, as in 30s or 5m. A number is seconds.")
+              description = "The new time to live, as in 30s or 5m. A plain number means seconds.")
           String time) {
     if (time.isEmpty()) {
       throw CommandFailure.usage("TIME is empty; expected a duration such as 30s or 5m.", "");

@@ -35,7 +35,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "export",
     description = {
-      "Prints the sharded keys as JSON lines or as an RDB file, or copies them into a Redis.",
+      "Prints the sharded keys as JSON lines or as an RDB file, or copies them into Redis.",
       "",
       "JSON lines have values, revisions and expiry times. flotilla import reads them, into this",
       "cluster or any other. A Redis collection has a line for every 1,000 elements. The last line",
@@ -47,9 +47,9 @@ import picocli.CommandLine.Parameters;
       "The etcd keyspace is not included. The export is not a point-in-time snapshot.",
       "It is complete only if the exit code is 0.",
       "",
-      "With --redis: copies the keys of the Redis port with their expiry, then copies again those",
-      "that change, and compares both sides. When it says so, stop the writers and press Ctrl-C: it",
-      "compares the latest changes, and names each key that it could not copy. Then its exit code is 1."
+      "With --redis: copies the keys of the Redis port with their expiry, then recopies keys that",
+      "change, and compares both sides. When prompted, stop the writers and press Ctrl-C: it compares",
+      "the latest changes, and reports each key that it could not copy. Exit code 1 if there are any."
     },
     footer = {
       "  flotilla export > all.jsonl",

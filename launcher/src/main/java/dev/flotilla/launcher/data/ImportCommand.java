@@ -54,21 +54,21 @@ import picocli.CommandLine.Parameters;
       "",
       "From an export: restores each key's value, revision and remaining TTL, and skips expired",
       "keys. Repeating an import is safe; existing keys then get newer revisions. An incomplete",
-      "export is refused. The lines of flotilla scan --values -o json are read too.",
+      "export is refused. The lines of flotilla scan --values -o json are also accepted.",
       "Redis collections keep their type, elements and expiry. The input may be gzipped.",
       "",
-      "From an RDB file of Redis or Valkey: tests its checksum, imports its keys and functions, and",
-      "names each one that cannot come. Then its exit code is 1.",
+      "From an RDB file of Redis or Valkey: verifies its checksum, imports its keys and functions, and",
+      "reports each one that it cannot import. Exit code 1 if there are any.",
       "",
       "With --etcd: copies all keys, then replicates changes while clients migrate. Ctrl-C",
       "copies the last changes and exits. Keys with a lease are skipped; their owners recreate",
       "them. This cluster's revision is raised above the source's, and its history is compacted.",
       "",
-      "With --redis: copies all keys with their expiry, then copies again those that keyspace",
-      "notifications name, and compares both sides. When it says so, stop the writers and press",
-      "Ctrl-C: it compares the latest changes, and names each key that it could not copy. Then its",
-      "exit code is 1. It only reads the source.",
-      "Of a Redis Cluster, name any node: it finds all masters."
+      "With --redis: copies all keys with their expiry, then recopies the keys that keyspace",
+      "notifications report, and compares both sides. When prompted, stop the writers and press Ctrl-C:",
+      "it compares the latest changes, and reports each key that it could not copy. Exit code 1 if",
+      "there are any. It only reads the source.",
+      "For a Redis Cluster, give any node; all masters are discovered."
     },
     footer = {
       "  flotilla import all.jsonl",
@@ -85,25 +85,25 @@ public final class ImportCommand implements Callable<Integer> {
   @Parameters(
       paramLabel = "FILE",
       arity = "0..1",
-      description = "An export or an RDB file. Default, and for -: standard input.")
+      description = "An export or an RDB file. Reads standard input if omitted or -.")
   private @Nullable Path file;
 
   @Option(
       names = "--if-absent",
-      description = "Leaves keys that exist as they are, and names them.")
+      description = "Skips existing keys, and reports them.")
   private boolean ifAbsent;
 
   @Option(
       names = "--partial",
       description =
-          "Accepts a part of an export, empty input, and the base of an append-only folder.")
+          "Accepts an incomplete export, empty input, or the base file of an AOF directory.")
   private boolean partial;
 
   @Mixin private CopyOptions copy = new CopyOptions();
 
   @Mixin private RedisImport redis = new RedisImport();
 
-  @ArgGroup(exclusive = false, heading = "%nCopying an etcd:%n")
+  @ArgGroup(exclusive = false, heading = "%nCopying from etcd:%n")
   private @Nullable EtcdImport etcd;
 
   private final Terminal terminal;

@@ -52,9 +52,9 @@ public interface KeyCommands {
               names = "--consistency",
               paramLabel = "LEVEL",
               defaultValue = "linearizable",
-              description = "linearizable (default), lease, or stale: whatever a replica has.")
+              description = "linearizable (default), lease, or stale, which reads any replica's state.")
           Consistency consistency,
-      @Option(names = "--raw", description = "Prints the value's bytes and no line end.")
+      @Option(names = "--raw", description = "Prints the value's bytes without a trailing newline.")
           boolean raw,
       @Parameters(paramLabel = "KEY", description = "The key.") String key) {
     HttpApi balancer = options.client();
@@ -106,11 +106,11 @@ public interface KeyCommands {
 
   @Command(
       name = "set",
-      description = "Sets a key. It is on the disks of a majority when this returns.",
+      description = "Sets a key. Returns once the write is durable on a majority of replicas.",
       footer = {
         "  flotilla set greeting hello",
         "  flotilla set greeting - < file           the value from standard input",
-        "  flotilla set --ttl 30s session alive      gone after 30 seconds",
+        "  flotilla set --ttl 30s session alive      expires after 30 seconds",
         "  flotilla set --if-absent lock me          exit code 4 when it exists",
         "  flotilla set --if-revision 7 counter 8    exit code 4 when it changed"
       })
@@ -128,7 +128,7 @@ public interface KeyCommands {
       @Option(
               names = "--ttl",
               paramLabel = "TIME",
-              description = "How long the key lives, as in 30s or 5m. Default: for ever.")
+              description = "The key's time to live, as in 30s or 5m. Default: no expiry.")
           @Nullable String ttl,
       @Parameters(index = "0", paramLabel = "KEY", description = "The key.") String key,
       @Parameters(
@@ -190,10 +190,10 @@ public interface KeyCommands {
   @Command(
       name = "delete",
       description = {
-        "Deletes a key, or all keys with a prefix. Exit code 3 when the one key is absent.",
+        "Deletes a key, or all keys with a prefix. Exit code 3 if a single key is absent.",
         "",
         "With --prefix or --all it prints how many keys it deleted, which may be none. That is not",
-        "a transaction: a key that is written meanwhile may stay."
+        "a transaction: a key that is written concurrently may remain."
       },
       footer = {
         "  flotilla delete greeting",
@@ -261,15 +261,15 @@ public interface KeyCommands {
   @Command(
       name = "incr",
       description = {
-        "Adds to a counter and prints the sum. A key that is absent counts from 0.",
+        "Adds to a counter and prints the sum. A missing key starts at 0.",
         "",
-        "A counter is a whole number of 64 bits in decimal; exit code 1 when the value is something else,",
-        "4 when the sum would be outside the bounds or 64 bits. An existing counter keeps its TTL."
+        "A counter is a 64-bit decimal integer; exit code 1 when the value is something else,",
+        "4 when the sum would be outside the bounds or overflow. An existing counter keeps its TTL."
       },
       footer = {
         "  flotilla incr visits",
         "  flotilla incr stock -3 --min 0          exit code 4 when fewer than 3 are left",
-        "  flotilla incr --ttl 1m calls/alice      a new counter lives for a minute",
+        "  flotilla incr --ttl 1m calls/alice      a new counter expires after a minute",
         "  flotilla incr -o json visits            with the revision"
       })
   default int incr(
@@ -278,8 +278,7 @@ public interface KeyCommands {
               names = "--ttl",
               paramLabel = "TIME",
               description =
-                  "How long the counter lives if this creates it, as in 30s or 5m. Default: for"
-                      + " ever.")
+                  "Time to live of a newly created counter, as in 30s or 5m. Default: no expiry.")
           @Nullable String ttl,
       @Option(names = "--min", paramLabel = "N", description = "Minimum sum allowed.")
           @Nullable Long min,
@@ -291,7 +290,7 @@ public interface KeyCommands {
               arity = "0..1",
               paramLabel = "BY",
               defaultValue = "1",
-              description = "What to add; may be negative. Default: 1.")
+              description = "The increment; may be negative. Default: 1.")
           long by) {
     String path = keyPath(key, "add", by, "min", min, "max", max, "ttl", validateTtl(ttl));
     Response added = options.client().send("POST", path).orFail(key);
@@ -345,13 +344,13 @@ public interface KeyCommands {
       @Option(
               names = "--ttl",
               paramLabel = "TIME",
-              description = "How long the new value lives, as in 30s or 5m. Default: for ever.")
+              description = "The new value's time to live, as in 30s or 5m. Default: no expiry.")
           @Nullable String ttl,
       @Parameters(index = "0", paramLabel = "KEY", description = "The key.") String key,
       @Parameters(
               index = "1",
               paramLabel = "EXPECTED",
-              description = "What its value must be. Left out with --absent.")
+              description = "The expected value. Omit it with --absent.")
           String second,
       @Parameters(
               index = "2",

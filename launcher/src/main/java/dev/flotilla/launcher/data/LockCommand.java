@@ -24,10 +24,10 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "lock",
     description = {
-      "Waits for a lock and runs a command while it has it.",
+      "Waits for a lock and runs a command while holding it.",
       "Exits with the command's exit code. Every process that the command started is stopped before",
       "the lock is released or can expire, even if flotilla itself is killed or paused.",
-      "FLOTILLA_FENCING_TOKEN gives the command a number that grows with every holder. Send it with",
+      "FLOTILLA_FENCING_TOKEN gives the command a number that increases with every holder. Send it with",
       "each write, so that the receiver can refuse smaller ones.",
       "Without a command the lock is held until Ctrl-C."
     },
@@ -42,10 +42,10 @@ public final class LockCommand implements Callable<Integer> {
       names = "--wait",
       paramLabel = "TIME",
       converter = OptionConverters.Timeout.class,
-      description = "How long to wait for the lock, as in 30s. Default: as long as it takes.")
+      description = "How long to wait for the lock, as in 30s. Default: no limit.")
   private @Nullable Duration timeout;
 
-  @Parameters(index = "0", paramLabel = "NAME", description = "The lock.")
+  @Parameters(index = "0", paramLabel = "NAME", description = "The lock's name.")
   private String name = "";
 
   @Parameters(

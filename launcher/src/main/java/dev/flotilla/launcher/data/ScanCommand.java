@@ -26,7 +26,7 @@ import tools.jackson.databind.JsonNode;
 @Command(
     name = "scan",
     description = {
-      "Lists the keys that begin with a prefix, or all, in the order of their bytes.",
+      "Lists the keys that begin with a prefix, or all, in byte order.",
       "A key that exists throughout is listed once. The list is not a point-in-time snapshot.",
       "",
       "Binary keys and keys with control characters are shown in Base64, after base64:.",
@@ -38,7 +38,7 @@ import tools.jackson.databind.JsonNode;
       "  flotilla scan user/ --limit 20",
       "  flotilla scan user/ --keys-only        one key per line, for scripts",
       "  flotilla scan log/ --from log/2026-12  from this key on",
-      "  flotilla scan user/ --values -o json   values of more than 64 KiB are left out",
+      "  flotilla scan user/ --values -o json   values of more than 64 KiB are omitted",
       "  flotilla scan -o json --limit 100000"
     })
 public final class ScanCommand implements Callable<Integer> {
@@ -53,7 +53,7 @@ public final class ScanCommand implements Callable<Integer> {
   @Option(
       names = "--limit",
       paramLabel = "N",
-      description = "How many keys to list at most. Default: 1000.")
+      description = "Maximum number of keys to list. Default: 1000.")
   private long limit = PAGE_SIZE;
 
   @Option(names = "--from", paramLabel = "KEY", description = "The first key to list.")

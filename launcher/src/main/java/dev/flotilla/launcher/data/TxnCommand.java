@@ -36,7 +36,7 @@ import tools.jackson.databind.node.ObjectNode;
       "A line is an operation of POST /v1/kv:txn, as for flotilla batch --json. A transaction also has",
       "the op check, and the fields if_change_revision and keep_ttl. Blank lines and those that begin",
       "with # are skipped. Up to 1000 operations run in order, and each sees the writes before it.",
-      "The route's whole body, {\"ops\":[...]}, is read too.",
+      "The route's whole body, {\"ops\":[...]}, is also accepted.",
       "",
       "It prints the result of each line. Exit code 4 if a condition or a bound does not hold; the",
       "message names the line. In flotilla shell, a transaction is written between begin and commit."
@@ -54,15 +54,14 @@ public final class TxnCommand implements Callable<Integer> {
   @Parameters(
       paramLabel = "FILE",
       arity = "0..1",
-      description = "The input file. Default, and for -: standard input.")
+      description = "The input file. Reads standard input if omitted or -.")
   private @Nullable Path file;
 
   @Option(
       names = "--id",
       paramLabel = "TEXT",
       description =
-          "A random name for this transaction, such as a UUID. With the same name and lines, it takes"
-              + " effect once, however often you send it within a week.")
+          "A random idempotency key, such as a UUID. A transaction with the same id and lines takes effect once, however often you send it within a week.")
   private @Nullable String id;
 
   private final Terminal terminal;

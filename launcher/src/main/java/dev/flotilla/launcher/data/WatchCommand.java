@@ -30,7 +30,7 @@ import picocli.CommandLine.Parameters;
     description = {
       "Prints each change of the keys that begin with a prefix, until Ctrl-C.",
       "It watches the etcd keyspace; with --sharded, the keys of flotilla set and the HTTP API.",
-      "The change of a Redis collection has its type in place of put, and no value."
+      "A change to a Redis collection shows its type in place of put, and no value."
     },
     footer = {
       "  flotilla watch services/",

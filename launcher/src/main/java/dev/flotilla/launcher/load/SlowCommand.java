@@ -27,14 +27,14 @@ import picocli.CommandLine.Option;
 @Command(
     name = "slow",
     description = {
-      "Shows the newest slow operations, and where their time went.",
-      "It covers all balancers and protocols, and keeps names of keys but no values."
+      "Shows the newest slow operations, with a latency breakdown.",
+      "It covers all balancers and protocols, and records key names but no values."
     },
     commandListHeading = "%nTo control it:%n",
     footer = {
-      "  flotilla slow --limit 50                 more of them",
-      "  flotilla slow set --slower-than 20ms     keeps faster ones too",
-      "  flotilla slow reset                      forgets all"
+      "  flotilla slow --limit 50                 shows more entries",
+      "  flotilla slow set --slower-than 20ms     lowers the threshold",
+      "  flotilla slow reset                      clears the slow log"
     })
 public final class SlowCommand implements Callable<Integer> {
   @Mixin private ClientOptions options = new ClientOptions();
@@ -61,19 +61,19 @@ public final class SlowCommand implements Callable<Integer> {
     return ExitCode.DONE;
   }
 
-  @Command(name = "set", description = "Changes what all balancers keep.")
+  @Command(name = "set", description = "Changes the slow log settings of all balancers.")
   int set(
       @Mixin ClientOptions own,
       @Option(
               names = "--slower-than",
               paramLabel = "TIME",
               description =
-                  "Keeps operations from this time on, or none with off. At first: 100ms.")
+                  "The latency threshold for logging an operation, or off to log none. Initially 100ms.")
           @Nullable String slowerThan,
       @Option(
               names = "--max-entries",
               paramLabel = "N",
-              description = "Keeps so many, up to 1024. At first: 128.")
+              description = "Maximum number of entries, up to 1024. Initially 128.")
           @Nullable Integer maxEntries) {
     if (slowerThan == null && maxEntries == null) {
       throw CommandFailure.usage(
@@ -85,7 +85,7 @@ public final class SlowCommand implements Callable<Integer> {
     return ExitCode.DONE;
   }
 
-  @Command(name = "reset", description = "Forgets the slow operations of all balancers.")
+  @Command(name = "reset", description = "Clears the slow log of all balancers.")
   int reset(@Mixin ClientOptions own) {
     own.print(terminal, new LoadApi(own.client()).resetSlowLog(), "The slow log is empty.");
     return ExitCode.DONE;

@@ -30,9 +30,9 @@ import picocli.CommandLine.Option;
       "On a terminal, it updates in place until Ctrl-C. Otherwise it prints once."
     },
     footer = {
-      "  flotilla top                      of all balancers and protocols",
+      "  flotilla top                      covers all balancers and protocols",
       "  flotilla top --limit 20 --once    more rows, printed once",
-      "  flotilla top -o json              with whole names and more figures"
+      "  flotilla top -o json              with full names and more statistics"
     })
 public final class TopCommand implements Callable<Integer> {
   private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(1);
@@ -43,10 +43,10 @@ public final class TopCommand implements Callable<Integer> {
   @Option(
       names = "--limit",
       paramLabel = "N",
-      description = "Rows of each table, up to 50. Default: 5.")
+      description = "Rows per table, up to 50. Default: 5.")
   private int limit = 5;
 
-  @Option(names = "--once", description = "Prints once, also on a terminal.")
+  @Option(names = "--once", description = "Prints once, even on a terminal.")
   private boolean once;
 
   private final Terminal terminal;

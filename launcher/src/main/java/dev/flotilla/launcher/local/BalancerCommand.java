@@ -35,7 +35,7 @@ import picocli.CommandLine.Parameters;
     description = {
       "Runs a balancer for a cluster file until SIGTERM or Ctrl-C.",
       "Balancers are stateless, so you can run any number of them.",
-      "Beside a running flotilla up, it ends with that cluster."
+      "If started alongside a running flotilla up, it stops with that cluster."
     },
     footer = {
       "  flotilla balancer --cluster cluster.yaml",

@@ -56,7 +56,7 @@ public final class ChaosCommand implements Runnable {
 
   private static String description(LocalNodes.Action action) {
     return switch (action) {
-      case KILL -> "Ends a node's process at once, as kill -9 does.";
+      case KILL -> "Kills a node's process immediately, as kill -9 does.";
       case PAUSE -> "Suspends a node's process, as kill -STOP does.";
       case RESUME -> "Resumes a paused process.";
       case RESTART -> "Restarts a node, stopping it cleanly first if it is running.";
@@ -76,7 +76,7 @@ public final class ChaosCommand implements Runnable {
 
     @Mixin private OutputOption output = new OutputOption();
 
-    @Parameters(paramLabel = "NODE", description = "As in n1.")
+    @Parameters(paramLabel = "NODE", description = "The node, as in n1.")
     private String node = "";
 
     private final Terminal terminal;

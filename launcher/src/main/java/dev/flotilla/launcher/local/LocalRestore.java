@@ -40,7 +40,7 @@ final class LocalRestore {
       paramLabel = "TARGET",
       arity = "1..*",
       description =
-          "Starts a new cluster from a backup: a folder, s3://BUCKET/PREFIX, the file of etcdctl snapshot save, or RDB files of Redis. The data directory must be empty.")
+          "Starts a new cluster from a backup: a directory, s3://BUCKET/PREFIX, a file from etcdctl snapshot save, or RDB files of Redis. The data directory must be empty.")
   private List<String> locations = new ArrayList<>();
 
   @Mixin private RestoreOptions options = new RestoreOptions();

@@ -50,12 +50,13 @@ import picocli.CommandLine.Parameters;
     description = {
       "Runs one node of a cluster, or a new one.",
       "",
-      "On SIGTERM or Ctrl-C, the node transfers its leaderships, flushes and exits. Exit code 70",
-      "if its disk failed or is damaged. Beside a running flotilla up, it ends with that cluster.",
+      "On SIGTERM or Ctrl-C, the node transfers its leaderships, flushes and exits. Exit code 70 if its",
+      "disk failed or is damaged. If started alongside a running flotilla up, it stops with that",
+      "cluster.",
       "",
-      "A node that the cluster file does not name registers itself, with the number at the end",
+      "A node that the cluster file does not list registers itself, with the number at the end",
       "of its name as its id. It then takes part in new groups, and takes over replicas of nodes",
-      "that are removed. Beside flotilla up it gets the next free ports, and starts with that",
+      "that are removed. Alongside flotilla up it gets the next free ports, and starts with that",
       "cluster from then on. A node that is removed stops with exit code 0.",
       "",
       "With --join, the node hosts a passive replica until flotilla members add adds it to the",
@@ -65,12 +66,12 @@ import picocli.CommandLine.Parameters;
       "nodes and then run flotilla init once. flotilla up does this automatically."
     },
     footer = {
-      "  flotilla node n10 --zone b                   a tenth node beside flotilla up",
+      "  flotilla node n10 --zone b                   a tenth node alongside flotilla up",
       "  flotilla node n10 --zone b --grpc db10:7001 --cluster cluster.yaml",
       "  flotilla node n10 --join g1                  the same, for group g1",
       "  flotilla members add g1 n10                  then, in another terminal, adds it",
       "  flotilla node n3                             n3 of ./flotilla-data again, after kill -9",
-      "  flotilla node n1 --cluster cluster.yaml       n1 of a cluster file of your own",
+      "  flotilla node n1 --cluster cluster.yaml       n1 of your own cluster file",
       "  flotilla node 0 --cluster config.json         peer 0 of a list of peers",
       "  FLOTILLA_TIMINGS_HEARTBEAT=100ms flotilla node n1 --cluster cluster.yaml"
     })
@@ -88,10 +89,10 @@ public final class NodeCommand implements Callable<Integer> {
   @Parameters(
       paramLabel = "NODE",
       arity = "0..1",
-      description = "Which node this is, as in n1. The same as --name.")
+      description = "The node's name, as in n1. The same as --name.")
   private @Nullable String node;
 
-  @Option(names = "--name", paramLabel = "NODE", description = "Which node this is.")
+  @Option(names = "--name", paramLabel = "NODE", description = "The node's name.")
   private @Nullable String name;
 
   @Option(
@@ -106,7 +107,7 @@ public final class NodeCommand implements Callable<Integer> {
       defaultValue = "${env:FLOTILLA_NODE_GRPC}",
       paramLabel = "HOST:PORT",
       description =
-          "Where peers and balancers reach a new node. Default: FLOTILLA_NODE_GRPC, else the next free port.")
+          "The address at which peers and balancers reach a new node. Default: FLOTILLA_NODE_GRPC, else the next free port.")
   private @Nullable String grpc;
 
   @Option(
@@ -114,7 +115,7 @@ public final class NodeCommand implements Callable<Integer> {
       defaultValue = "${env:FLOTILLA_NODE_HTTP}",
       paramLabel = "HOST:PORT",
       description =
-          "Where a new node serves its status. Default: FLOTILLA_NODE_HTTP, else the next free port, or on a host of its own the gRPC port plus 1080.")
+          "The address at which a new node serves its status. Default: FLOTILLA_NODE_HTTP, else the next free port, or on a dedicated host the gRPC port plus 1080.")
   private @Nullable String http;
 
   @Option(
@@ -122,7 +123,7 @@ public final class NodeCommand implements Callable<Integer> {
       paramLabel = "HOST",
       defaultValue = "${env:FLOTILLA_NODE_LISTEN}",
       description =
-          "What a new node binds, as in 0.0.0.0. Default: FLOTILLA_NODE_LISTEN, else the host of its addresses.")
+          "A new node's bind address, as in 0.0.0.0. Default: FLOTILLA_NODE_LISTEN, else the host of its addresses.")
   private @Nullable String listen;
 
   @Option(
@@ -130,7 +131,7 @@ public final class NodeCommand implements Callable<Integer> {
       paramLabel = "ZONE",
       defaultValue = "${env:FLOTILLA_NODE_ZONE}",
       description =
-          "The node's failure domain. Groups spread their voters over zones. Default: FLOTILLA_NODE_ZONE, else the zone that it had.")
+          "The node's failure domain. Groups spread their voters over zones. Default: FLOTILLA_NODE_ZONE, else its previous zone.")
   private @Nullable String zone;
 
   @Option(

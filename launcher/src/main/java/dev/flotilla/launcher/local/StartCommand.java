@@ -53,7 +53,7 @@ import picocli.CommandLine.Mixin;
       "  flotilla start --processes          one process per node, to test failures",
       "  flotilla start --fresh              deletes the cluster's data first",
       "  flotilla start --data-dir /tmp/five --groups 1 --nodes-per-group 5 --base-port 18080",
-      "  flotilla stop                       ends it"
+      "  flotilla stop                       stops the cluster"
     })
 public final class StartCommand implements Callable<Integer> {
   /**

@@ -33,7 +33,7 @@ import picocli.CommandLine.Option;
     footer = {
       "  flotilla stop",
       "  flotilla stop --data-dir /tmp/five",
-      "  flotilla stop --kill                by force, if it has not ended after 10 seconds"
+      "  flotilla stop --kill                kills it if it has not stopped after 10 seconds"
     })
 public final class StopCommand implements Callable<Integer> {
   private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(10);

@@ -60,7 +60,8 @@ import picocli.CommandLine.Option;
     name = "up",
     description = {
       "Starts a cluster on this machine: nodes, in groups, and the balancer in front.",
-      "Runs until Ctrl-C, which transfers leaderships, flushes and exits. A second Ctrl-C exits at once."
+      "Runs until Ctrl-C, which transfers leaderships, flushes and exits. A second Ctrl-C exits",
+      "immediately."
     },
     footer = {
       "  flotilla up                         three groups of three nodes, all in one process",
@@ -71,7 +72,7 @@ import picocli.CommandLine.Option;
       "  flotilla up --secure                certificates and a token, as in production",
       "  flotilla up --fresh                 deletes the cluster's data first",
       "  flotilla up --restore /backups      a new cluster with the data of the newest backup",
-      "  flotilla up --restore dump.rdb      a new cluster with the data of a Redis",
+      "  flotilla up --restore dump.rdb      a new cluster with data from Redis",
       "  flotilla up --groups 1 --nodes-per-group 5 --data-dir /tmp/five",
       "  flotilla up --groups 16 --nodes 3   sixteen groups, all on the same three nodes"
     })

@@ -51,25 +51,25 @@ public final class UpOptions {
 
   @Option(
       names = "--processes",
-      description = "A process for each node and for the balancer. One that ends stays down.")
+      description = "Runs each node and the balancer in a separate process. A process that exits is not restarted.")
   boolean processes;
 
   @Option(
       names = "--single",
       description =
-          "One node with one group and little memory, for development and CI. Its data has no second copy.")
+          "Runs one node with one group and little memory, for development and CI. Its data is not replicated.")
   private boolean single;
 
   @Option(
       names = "--expose",
       description =
-          "Serves HTTP and Redis on every address of this machine, for other containers. Needs --secure, or --insecure to let in everybody.")
+          "Serves HTTP and Redis on every address of this machine, for other containers. Needs --secure, or --insecure to allow unauthenticated access.")
   private boolean expose;
 
   @Option(
       names = "--groups",
       paramLabel = "N",
-      description = "How many groups. Default: as at the cluster's first start, else 3.")
+      description = "Number of groups. Default: as at the cluster's first start, else 3.")
   private int groups = 3;
 
   @Option(

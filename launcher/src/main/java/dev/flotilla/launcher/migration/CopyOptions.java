@@ -9,7 +9,7 @@ public final class CopyOptions {
       names = "--to",
       paramLabel = "URL",
       description =
-          "This cluster's port for etcd's or Redis's clients. Default: that of the cluster.")
+          "This cluster's etcd or Redis endpoint. Default: taken from --cluster.")
   private @Nullable String to;
 
   @Option(

@@ -35,7 +35,7 @@ public final class EtcdImport {
       names = "--etcd",
       required = true,
       paramLabel = "URL",
-      description = "Where to copy from, as http://host:2379.")
+      description = "The source's URL, as http://host:2379.")
   private String url = "";
 
   @Option(
@@ -68,7 +68,7 @@ public final class EtcdImport {
   @Option(
       names = "--etcd-password-file",
       paramLabel = "FILE",
-      description = "A file with that user's password. Default: the one in ETCDCTL_PASSWORD.")
+      description = "A file with the password of --etcd-user. Default: ETCDCTL_PASSWORD.")
   private @Nullable Path passwordFile;
 
   /**

@@ -37,13 +37,13 @@ final class RedisConnectionOptions {
   @Option(
       names = "--redis-sentinel-password-file",
       paramLabel = "FILE",
-      description = "A file with the Sentinels' password. Default: they get none.")
+      description = "A file with the Sentinels' password. Default: no password is sent.")
   private @Nullable Path sentinelPasswordFile;
 
   @Option(
       names = "--redis-sentinel-user",
       paramLabel = "NAME",
-      description = "The user for that password. Default: the Sentinels' default user.")
+      description = "The user name for the Sentinels. Default: the Sentinels' default user.")
   private @Nullable String sentinelUser;
 
   @Option(
@@ -62,7 +62,7 @@ final class RedisConnectionOptions {
       names = "--redis-tls-name",
       paramLabel = "NAME",
       description =
-          "The name in Redis's certificate, if you reach Redis by another, as in a tunnel.")
+          "The host name in Redis's certificate, if you connect by another name, as through a tunnel.")
   private @Nullable String serverName;
 
   @Option(
@@ -73,7 +73,7 @@ final class RedisConnectionOptions {
 
   @Option(
       names = "--redis-insecure",
-      description = "Accepts any certificate, so anybody on the network could pose as Redis.")
+      description = "Accepts any certificate, so anybody on the network could impersonate Redis.")
   private boolean insecure;
 
   boolean isAnySet() {

@@ -39,9 +39,7 @@ public final class RedisExport {
       names = "--redis",
       paramLabel = "URL",
       description =
-          "Where to copy to, as redis://user:password@host:6379, or rediss:// for TLS."
-              + " Sentinels are named as redis+sentinel://host,host/master."
-              + " With /N at its end, only that database is copied.")
+          "The destination's URL, as redis://user:password@host:6379, or rediss:// for TLS. For Sentinel, use redis+sentinel://host,host/master. With a trailing /N, only that database is copied.")
   private @Nullable String url;
 
   @Mixin private RedisConnectionOptions redisOptions = new RedisConnectionOptions();
@@ -49,7 +47,7 @@ public final class RedisExport {
   @Option(
       names = "--from",
       paramLabel = "URL",
-      description = "This cluster's port for Redis's clients. Default: that of the cluster.")
+      description = "This cluster's Redis endpoint. Default: taken from --cluster.")
   private @Nullable String from;
 
   @Option(
@@ -63,7 +61,7 @@ public final class RedisExport {
 
   @Option(
       names = "--overwrite",
-      description = "Copies into a Redis that has keys, and replaces those of one name.")
+      description = "Allows a destination that is not empty, and overwrites keys with the same name.")
   private boolean overwrite;
 
   @Option(

@@ -39,9 +39,7 @@ public final class RedisImport {
       names = "--redis",
       paramLabel = "URL",
       description =
-          "Where to copy from, as redis://user:password@host:6379, or rediss:// for TLS."
-              + " Sentinels are named as redis+sentinel://host,host/master."
-              + " With /N at its end, only that database is copied.")
+          "The source's URL, as redis://user:password@host:6379, or rediss:// for TLS. For Sentinel, use redis+sentinel://host,host/master. With a trailing /N, only that database is copied.")
   private @Nullable String url;
 
   @Mixin private RedisConnectionOptions redisOptions = new RedisConnectionOptions();
@@ -53,7 +51,7 @@ public final class RedisImport {
 
   @Option(
       names = "--overwrite",
-      description = "Copies a Redis into databases that have keys, and replaces those of one name.")
+      description = "Allows copying from Redis into databases that are not empty, and overwrites keys with the same name.")
   private boolean overwrite;
 
   @Option(
@@ -64,7 +62,7 @@ public final class RedisImport {
   @Option(
       names = "--redis-notifies",
       description =
-          "States that notify-keyspace-events has EA, for a Redis that refuses CONFIG GET.")
+          "Assumes that notify-keyspace-events includes EA, for a Redis server that rejects CONFIG GET.")
   private boolean notifies;
 
   private @Nullable DirectWrites directWrites;

@@ -7,7 +7,7 @@ import picocli.CommandLine.Option;
 public final class ChangeFlags {
   @Option(
       names = "--dry-run",
-      description = "Only says what would move, or why the change would be refused.")
+      description = "Only shows what would move, or why the change would be refused.")
   public boolean dryRun;
 
   @Option(names = "--no-wait", description = "Returns once the change is stored.")
@@ -15,7 +15,7 @@ public final class ChangeFlags {
 
   @Option(
       names = "--force",
-      description = "Moves slots although clients of 0.1 are connected, which then stop working.")
+      description = "Moves slots even if clients of release 0.1 are connected, which then stop working.")
   boolean force;
 
   public ChangeOptions options() {

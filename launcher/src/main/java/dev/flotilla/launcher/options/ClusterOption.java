@@ -28,7 +28,7 @@ public final class ClusterOption {
       names = {"-c", "--cluster", "--data-dir"},
       paramLabel = "CLUSTER",
       description =
-          "Which cluster: its data directory, its cluster file, or the URL of a balancer. Default: FLOTILLA_CLUSTER if set, else ./flotilla-data.")
+          "The cluster: its data directory, its cluster file, or the URL of a balancer. Default: FLOTILLA_CLUSTER if set, else ./flotilla-data.")
   private @Nullable String cluster;
 
   // --balancer and --config are legacy options. If combined with --data-dir, they take precedence.

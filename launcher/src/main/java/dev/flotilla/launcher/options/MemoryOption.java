@@ -13,6 +13,6 @@ public final class MemoryOption {
       names = "--memory",
       paramLabel = "SIZE",
       description =
-          "How much memory this process may use, as in 8GiB or 75%%; at least 512MiB. Default: FLOTILLA_MEMORY, else the container's limit, else a quarter of the machine.")
+          "How much memory this process may use, as in 8GiB or 75%%; at least 512MiB. Default: FLOTILLA_MEMORY, else the container's limit, else a quarter of the machine's memory.")
   private String memory = "";
 }

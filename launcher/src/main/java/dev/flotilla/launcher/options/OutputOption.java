@@ -14,7 +14,7 @@ public final class OutputOption {
   @Option(
       names = {"-o", "--output"},
       paramLabel = "FORMAT",
-      description = "How to print: text or json (one document per line). Default: text.")
+      description = "Output format: text or json (one document per line). Default: text.")
   private Format format = Format.text;
 
   public boolean json() {

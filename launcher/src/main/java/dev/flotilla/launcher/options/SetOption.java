@@ -15,7 +15,7 @@ public final class SetOption {
       names = "--set",
       paramLabel = "KEY=VALUE",
       description =
-          "Replaces a key of the cluster file for this run, as in --set timings.heartbeat=100ms. The environment variable FLOTILLA_TIMINGS_HEARTBEAT does the same; the flag wins.")
+          "Overrides a setting of the cluster file for this run, as in --set timings.heartbeat=100ms. The environment variable FLOTILLA_TIMINGS_HEARTBEAT does the same; the flag takes precedence.")
   private List<String> settings = new ArrayList<>();
 
   @Option(

@@ -46,11 +46,11 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "recover",
     description = {
-      "Founds a group again that has lost its majority for good. Writes may be lost.",
+      "Rebuilds a group that has permanently lost its quorum. Writes may be lost.",
       "",
-      "It takes the newest log that is left, shows its plan, and asks for the group's name.",
-      "The lost nodes are removed from the cluster, and must stay off. If meta is lost too,",
-      "recover it first. If the command is interrupted, repeat it."
+      "It uses the newest surviving log, shows its plan, and asks you to confirm the group's name.",
+      "The lost nodes are removed from the cluster, and must stay offline. If the metadata group (meta)",
+      "is lost too, recover it first. If the command is interrupted, repeat it."
     },
     footer = {
       "  flotilla recover g1 --lost n2,n3 --dry-run     shows the plan",
@@ -60,7 +60,7 @@ import picocli.CommandLine.Parameters;
 public final class RecoverCommand implements Callable<Integer> {
   private static final int MAX_INPUT_BYTES = 1_024;
 
-  @Parameters(paramLabel = "GROUP", description = "The group without a majority.")
+  @Parameters(paramLabel = "GROUP", description = "The group that has lost its quorum.")
   private String group = "";
 
   @Option(
@@ -68,30 +68,30 @@ public final class RecoverCommand implements Callable<Integer> {
       split = ",",
       paramLabel = "NODE",
       description =
-          "The nodes that are gone for good. Leave out those that run again on an empty disk.")
+          "The permanently lost nodes. Omit nodes that are running again with an empty disk.")
   private List<String> lostNodes = new ArrayList<>();
 
   @Option(
       names = "--archive",
       paramLabel = "TARGET",
-      description = "Backups, which are used if they are newer than every surviving replica.")
+      description = "A backup target, which is used if it is newer than every surviving replica.")
   private @Nullable String archive;
 
   @Option(
       names = "--generation",
       paramLabel = "NAME",
-      description = "Which generation in the archive, if it has several recent ones.")
+      description = "The generation (timeline) to use, if the archive has several recent ones.")
   private @Nullable String generation;
 
   @Option(
       names = "--accept-empty-slots",
-      description = "Slots, or a keyspace, of which no copy is left start empty.")
+      description = "Allows slots or a keyspace without a surviving copy to start empty.")
   private boolean acceptEmpty;
 
   @Option(
       names = "--open",
       description =
-          "If no copy of meta is left, it starts without users: everybody may do everything.")
+          "If no copy of meta survives, starts it without users, so that access is unrestricted.")
   private boolean open;
 
   @Option(
@@ -99,7 +99,7 @@ public final class RecoverCommand implements Callable<Integer> {
       split = ",",
       paramLabel = "NODE",
       description =
-          "The group's new voters. Default: those that are left, and others in place of the lost.")
+          "The group's new voters. Default: the survivors, plus replacements for the lost nodes.")
   private List<String> nodes = new ArrayList<>();
 
   @Option(names = "--dry-run", description = "Shows the plan, and changes nothing.")
@@ -108,28 +108,28 @@ public final class RecoverCommand implements Callable<Integer> {
   @Option(
       names = "--confirm",
       paramLabel = "GROUP",
-      description = "The group's name once more, instead of the question.")
+      description = "The group's name again, to skip the confirmation prompt.")
   private @Nullable String confirmedGroup;
 
   @Option(
       names = "--floor",
       paramLabel = "NUMBER",
       description =
-          "Revisions continue at this number or above. Needed only if lost writes had revisions above the microseconds since 1970.")
+          "The minimum for new revisions. Needed only if lost writes had revisions above the Unix time in microseconds.")
   private long revisionFloor;
 
   @Option(
       names = "--work-dir",
       paramLabel = "FOLDER",
       description =
-          "Where the group is rebuilt. It needs room for three times its data. Default: the temporary folder.")
+          "The directory in which the group is rebuilt, with free space for three times its data. Default: the temporary directory.")
   private @Nullable Path workDirectory;
 
   @Option(
       names = "--timeout",
       paramLabel = "TIME",
       converter = OptionConverters.Timeout.class,
-      description = "A node that is silent for this long does not answer. Default: 10s.")
+      description = "How long to wait for a node before treating it as unresponsive. Default: 10s.")
   private Duration timeout = Duration.ofSeconds(10);
 
   @Mixin private ClusterOption cluster = new ClusterOption();

@@ -39,11 +39,11 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "restart",
     description = {
-      "Restarts or upgrades the nodes of a cluster one after the other, under load.",
-      "A node's turn comes when each of its groups has a majority that has caught up without it,",
-      "their members are not changing, and nobody else restarts a node. Its leaderships move away",
-      "first, and it must catch up before the next node stops. No request fails.",
-      "Exit code 5 if a node's turn does not come, or it does not come back.",
+      "Restarts or upgrades the nodes of a cluster one at a time, under load.",
+      "A node may stop when each of its groups has an up-to-date majority without it, their members are",
+      "not changing, and no other restart is in progress. Its leaderships are transferred first, and it",
+      "must catch up before the next node stops. No request fails.",
+      "Exit code 5 if a node does not become safe to stop, or does not come back.",
       "",
       "To restart all nodes of flotilla up at once, use flotilla stop and flotilla start."
     },
@@ -189,7 +189,7 @@ public final class RestartCommand implements Callable<Integer> {
 
   @Command(
       name = "check",
-      description = "Says whether a node may stop now, and reserves nothing. Exit code 5 if not.")
+      description = "Checks whether a node may stop now, and reserves nothing. Exit code 5 if not.")
   int check(
       @Mixin RestartOptions options,
       @Mixin OutputOption output,
@@ -210,7 +210,7 @@ public final class RestartCommand implements Callable<Integer> {
 
   @Command(
       name = "begin",
-      description = "Waits for a node's turn, reserves it, and moves the node's leaderships away.")
+      description = "Waits until a node may stop, reserves the restart, and transfers the node's leaderships.")
   int begin(
       @Mixin RestartOptions options,
       @Option(
@@ -219,7 +219,7 @@ public final class RestartCommand implements Callable<Integer> {
               converter = OptionConverters.Timeout.class,
               defaultValue = "10m",
               description =
-                  "How long other restarts and the repair of this node wait, unless it is ended earlier. Default: 10m.")
+                  "How long the reservation blocks other restarts and the repair of this node, unless it is released earlier. Default: 10m.")
           Duration validity,
       @Parameters(paramLabel = "NODE", description = NODE_HELP) String name)
       throws InterruptedException {
@@ -243,7 +243,7 @@ public final class RestartCommand implements Callable<Integer> {
 
   @Command(
       name = "end",
-      description = "Waits until the node has restarted and caught up, and lets the next one go.")
+      description = "Waits until the node has restarted and caught up, and releases its reservation.")
   int end(
       @Mixin RestartOptions options,
       @Parameters(paramLabel = "NODE", description = NODE_HELP) String name)
@@ -267,7 +267,7 @@ public final class RestartCommand implements Callable<Integer> {
     return ExitCode.DONE;
   }
 
-  @Command(name = "cancel", description = "Gives up a node's turn without waiting for the node.")
+  @Command(name = "cancel", description = "Releases a node's restart reservation without waiting for the node.")
   int cancel(
       @Mixin RestartOptions options,
       @Parameters(paramLabel = "NODE", description = NODE_HELP) String name)

@@ -16,13 +16,13 @@ final class RestartOptions {
       paramLabel = "TIME",
       converter = OptionConverters.Timeout.class,
       description =
-          "How long each wait may take: for a node's turn, for its restart, and for it to catch up. Default: 2m.")
+          "Timeout for each wait: until a node may stop, has restarted, and has caught up. Default: 2m.")
   Duration timeout = Duration.ofMinutes(2);
 
   @Option(
       names = "--allow-downtime",
       description =
-          "Also restarts a node of a group with one or two voters, which does not serve meanwhile.")
+          "Also restarts a node of a group with one or two voters, which is unavailable meanwhile.")
   boolean allowDowntime;
 
   @Option(

@@ -67,16 +67,16 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "restore",
     description = {
-      "Founds a new cluster on a backup or on RDB files. Run it instead of flotilla init.",
+      "Bootstraps a new cluster from a backup or RDB files. Run it instead of flotilla init.",
       "",
-      "Start all nodes first, with empty folders. The cluster file may have other nodes and",
+      "Start all nodes first, with empty data directories. The cluster file may have other nodes and",
       "groups than the backup. If the command is interrupted, repeat it. For a cluster on",
       "this machine, use flotilla up --restore.",
       "",
       "Exit code 5 if a node or leader is missing, 78 if the cluster is not empty or does not fit."
     },
     footer = {
-      "  flotilla restore /backups -c cluster.yaml --dry-run        shows what the newest cut holds",
+      "  flotilla restore /backups -c cluster.yaml --dry-run        shows the newest restore point",
       "  flotilla restore /backups -c cluster.yaml --to 2026-03-01T14:04:00Z",
       "  flotilla restore s3://backups/shop -c cluster.yaml --key backup.key --to end",
       "  flotilla restore snapshot.db -c cluster.yaml --open        from etcdctl snapshot save",
@@ -90,7 +90,7 @@ public final class RestoreCommand implements Callable<Integer> {
       paramLabel = "TARGET",
       arity = "1..*",
       description =
-          "A folder, s3://BUCKET/PREFIX, the file of etcdctl snapshot save, or RDB files, which may be gzipped.")
+          "A directory, s3://BUCKET/PREFIX, a file from etcdctl snapshot save, or RDB files, which may be gzipped.")
   private List<String> locations = new ArrayList<>();
 
   @Mixin private ClusterOptions options = new ClusterOptions();
@@ -98,19 +98,19 @@ public final class RestoreCommand implements Callable<Integer> {
 
   @Option(
       names = "--dry-run",
-      description = "Reads and builds everything, and shows it. Needs no nodes, and changes none.")
+      description = "Reads the backup, rebuilds the groups and shows the result. Needs no nodes, and changes none.")
   private boolean dryRun;
 
   @Option(
       names = "--open",
-      description = "Accepts a backup without access control: everybody may do everything.")
+      description = "Accepts a backup without access control, so that access is unrestricted.")
   private boolean open;
 
   @Option(
       names = "--work-dir",
       paramLabel = "FOLDER",
       description =
-          "Where the groups are rebuilt. It needs room for twice the data. Default: the temporary folder.")
+          "The directory in which the groups are rebuilt, with free space for twice the data. Default: the temporary directory.")
   private @Nullable Path workDirectory;
 
   @Option(

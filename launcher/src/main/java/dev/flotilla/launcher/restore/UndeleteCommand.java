@@ -65,8 +65,8 @@ import picocli.CommandLine.Parameters;
     description = {
       "Copies a prefix or a database from a backup into the running cluster or a file.",
       "",
-      "It needs no second cluster. It names each key that exists already, and leaves that key as it is.",
-      "Keys that have expired since are left out. If the command is interrupted, repeat it.",
+      "It needs no second cluster. Existing keys are reported and left unchanged.",
+      "Keys that have expired since are skipped. If the command is interrupted, repeat it.",
       "",
       "Exit code 3 if the backup has no such key at that time, and 1 if a key could not be copied."
     },
@@ -90,7 +90,7 @@ public final class UndeleteCommand implements Callable<Integer> {
     VALKEY
   }
 
-  @Parameters(paramLabel = "TARGET", description = "The backups: a folder, or s3://BUCKET/PREFIX.")
+  @Parameters(paramLabel = "TARGET", description = "The backup target: a directory, or s3://BUCKET/PREFIX.")
   private String location = "";
 
   @Mixin private UndeleteScope scope = new UndeleteScope();
@@ -99,18 +99,18 @@ public final class UndeleteCommand implements Callable<Integer> {
       names = "--to",
       paramLabel = "TIME|BACKUP|end",
       description =
-          "Reads the keys as they were just before a time such as 2026-03-01T14:05:07.412Z or -5m, in one backup, or at the archive's end. Default: latest, the newest cut.")
+          "Reads the keys as they were just before a time such as 2026-03-01T14:05:07.412Z or -5m, in one backup, or at the archive's end. Default: latest, the newest restore point.")
   private @Nullable String to;
 
   @Option(
       names = "--generation",
       paramLabel = "NAME",
-      description = "Chooses the generation, if several have that time.")
+      description = "The generation (timeline) to read, if several contain the time given by --to.")
   private @Nullable String generation;
 
   @Option(
       names = "--shift-ttl",
-      description = "Keys keep the time to live that they had left, instead of their deadline.")
+      description = "Preserves each key's remaining TTL instead of its absolute expiry time.")
   private boolean shiftTtl;
 
   @Option(
@@ -128,19 +128,19 @@ public final class UndeleteCommand implements Callable<Integer> {
 
   @Option(
       names = "--overwrite",
-      description = "Replaces the keys, or the file, that exist already.")
+      description = "Overwrites existing keys, or an existing file.")
   private boolean overwrite;
 
   @Option(
       names = "--dry-run",
-      description = "Counts the keys, names those that exist already, and writes nothing.")
+      description = "Counts the keys, reports those that already exist, and writes nothing.")
   private boolean dryRun;
 
   @Option(
       names = "--work-dir",
       paramLabel = "FOLDER",
       description =
-          "Where the backup is unpacked. It needs room for twice the cluster's data. Default: the temporary folder.")
+          "The directory in which the backup is unpacked, with free space for twice the cluster's data. Default: the temporary directory.")
   private @Nullable Path workDirectory;
 
   @Mixin private TargetOptions targetOptions = new TargetOptions();

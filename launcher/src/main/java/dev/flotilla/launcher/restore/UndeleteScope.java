@@ -34,7 +34,7 @@ final class UndeleteScope {
   @Option(
       names = "--into-prefix",
       paramLabel = "PREFIX",
-      description = "Begins each name with this text, in place of --prefix.")
+      description = "Replaces --prefix with this text in each key name.")
   private @Nullable String intoPrefix;
 
   void validate() {

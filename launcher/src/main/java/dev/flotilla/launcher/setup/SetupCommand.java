@@ -78,7 +78,7 @@ public final class SetupCommand implements Runnable {
       name = "create",
       description = {
         "Writes the cluster file, the certificates, and a bundle for each machine.",
-        "A repeat keeps the cluster file, and writes the bundles from it again. It replaces only those",
+        "A rerun keeps the cluster file, and writes the bundles from it again. It replaces only those",
         "certificates that lack an address, are revoked, or expire within 30 days."
       })
   int create(
@@ -87,7 +87,7 @@ public final class SetupCommand implements Runnable {
               paramLabel = "ADDRESS",
               arity = "0..*",
               split = ",",
-              description = "The machines' IP addresses or host names. A repeat needs none.")
+              description = "The machines' IP addresses or host names. Not needed for a rerun.")
           @Nullable List<String> addresses,
       @Option(
               names = "--name",
@@ -167,7 +167,7 @@ public final class SetupCommand implements Runnable {
       description = {
         "Initialises the cluster, enables access control, and prints how to connect.",
         "It creates the users root and app, whose tokens it writes to tls/root.token and tls/app.token.",
-        "A repeat issues a new token only if its file is missing. The first run needs all machines."
+        "A rerun issues a new token only if its file is missing. The first run needs all machines."
       })
   int finish(
       @Mixin SetupOptions options,
@@ -223,7 +223,7 @@ public final class SetupCommand implements Runnable {
   @Command(
       name = "remove",
       description = {
-        "Removes a machine from the cluster, and revokes its certificates. It may be dead.",
+        "Removes a machine from the cluster, and revokes its certificates. It may be down.",
         "Its replicas move to other machines first. If it still runs, stop its balancer beforehand."
       })
   int remove(

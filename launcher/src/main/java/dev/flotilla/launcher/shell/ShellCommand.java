@@ -35,19 +35,19 @@ import picocli.CommandLine.Spec;
       "",
       "A line is a command without the word flotilla, with quotes and comments as in sh. Tab completes",
       "commands, options and keys. Ctrl-C ends a command; Ctrl-D or exit ends the shell. The history is",
-      "in ~/.local/state/flotilla/history, without the lines that begin with a blank.",
+      "in ~/.local/state/flotilla/history, without the lines that begin with a space.",
       "",
-      "A backslash continues a line. Put JSON and paths with backslashes in single quotes. Without them,",
-      "JSON is refused, and other words lose characters as in sh, with a warning. A command's name may be",
-      "in any case, and del is short for delete.",
+      "A backslash continues a line. Put JSON and paths with backslashes in single quotes. Without",
+      "them, JSON is refused, and other arguments lose characters as in sh, with a warning. A command's",
+      "name may be in any case, and del is short for delete.",
       "",
       "Between begin and commit, the commands get, set, delete, incr and expire, and the JSON lines of",
-      "flotilla txn, form one transaction. Nothing is sent before commit; abort drops the transaction.",
+      "flotilla txn, form one transaction. Nothing is sent before commit; abort discards the transaction.",
       "",
       "From a pipe, the first command that fails ends the shell with its exit code.",
       "",
       "The shell's options are the defaults of its commands. Servers, lock, elect, backup, restore and",
-      "recover need a process of their own, and no command can read standard input."
+      "recover need a separate process, and no command can read standard input."
     },
     footer = {
       "  flotilla shell",
@@ -78,7 +78,7 @@ public final class ShellCommand implements Callable<Integer> {
 
   @Option(
       names = "--keep-going",
-      description = "From a pipe: runs all lines, and ends with the first failure's exit code.")
+      description = "From a pipe: runs all lines, and exits with the first failure's exit code.")
   private boolean keepGoing;
 
   private final Terminal terminal;

@@ -27,16 +27,16 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "groups",
     description = {
-      "Lists, adds and removes groups, while the cluster serves.",
-      "A change moves slots until each group has its share, and shows its progress. Ctrl-C ends",
+      "Lists, adds and removes groups while the cluster keeps serving.",
+      "A change moves slots until each group has its share, and shows its progress. Ctrl-C stops",
       "only the display. A change may be repeated, or reversed halfway."
     },
     commandListHeading = "%nTo change them:%n",
     footer = {
-      "  flotilla groups add g4 --dry-run     says what would move",
+      "  flotilla groups add g4 --dry-run     shows what would move",
       "  flotilla groups add g4               takes a share of the keys from each other group",
       "  flotilla groups weight g4 2          doubles its share",
-      "  flotilla groups remove g2            gives its keys to the others"
+      "  flotilla groups remove g2            moves its keys to the others"
     })
 public final class GroupsCommand implements Callable<Integer> {
   @Mixin private ClientOptions options = new ClientOptions();
@@ -59,7 +59,7 @@ public final class GroupsCommand implements Callable<Integer> {
     return ExitCode.DONE;
   }
 
-  @Command(name = "add", description = "Adds a group, or keeps one that is being removed.")
+  @Command(name = "add", description = "Adds a group, or cancels its removal.")
   int add(
       @Mixin ClientOptions options,
       @Mixin ChangeFlags flags,
@@ -67,13 +67,13 @@ public final class GroupsCommand implements Callable<Integer> {
       @Option(
               names = "--weight",
               paramLabel = "N",
-              description = "Its share of the keys relative to others, from 1 to 100. Default: 1.")
+              description = "The group's share of the keys relative to others, from 1 to 100. Default: 1.")
           @Nullable Integer weight,
       @Option(
               names = "--nodes",
               paramLabel = "NODE",
               split = ",",
-              description = "Its members. Default: the least loaded nodes, in different zones.")
+              description = "The group's members. Default: the least loaded nodes, in different zones.")
           @Nullable List<String> nodes,
       @Option(
               names = "--kind",
@@ -126,7 +126,7 @@ public final class GroupsCommand implements Callable<Integer> {
       @Mixin ClientOptions options,
       @Mixin ChangeFlags flags,
       @Parameters(paramLabel = "NAME", description = "The group's name.") String name,
-      @Parameters(paramLabel = "N", description = "From 1 to 100.") int weight)
+      @Parameters(paramLabel = "N", description = "The new weight, from 1 to 100.") int weight)
       throws InterruptedException {
     TopologyApi api = new TopologyApi(options.client());
     return new ChangeDisplay(terminal, api)

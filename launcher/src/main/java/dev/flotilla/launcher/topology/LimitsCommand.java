@@ -19,7 +19,7 @@ import picocli.CommandLine.Option;
 /** Implements {@code flotilla limits}, which shows and raises the cluster's maximum value size. */
 @Command(
     name = "limits",
-    description = "Shows how large a value may be.",
+    description = "Shows the maximum value size.",
     commandListHeading = "%nTo change that:%n",
     footer = "  flotilla limits raise    gives an upgraded cluster the limit of a new one")
 public final class LimitsCommand implements Callable<Integer> {
@@ -57,8 +57,8 @@ public final class LimitsCommand implements Callable<Integer> {
   @Command(
       name = "raise",
       description = {
-        "Raises the limit of a value in all groups and balancers, without a restart.",
-        "It cannot fall again, but limits.value-bytes in the cluster file can refuse larger values."
+        "Raises the maximum value size in all groups and balancers, without a restart.",
+        "It cannot be lowered again, but limits.value-bytes in the cluster file can refuse larger values."
       })
   int raise(
       @Mixin ClientOptions options,
@@ -67,7 +67,7 @@ public final class LimitsCommand implements Callable<Integer> {
               paramLabel = "SIZE",
               defaultValue = "4MiB",
               converter = OptionConverters.Size.class,
-              description = "The new limit. The default and the highest is 4MiB.")
+              description = "The new limit. The default and maximum is 4MiB.")
           long bytes)
       throws InterruptedException {
     TopologyApi api = new TopologyApi(options.client());

@@ -32,8 +32,8 @@ import picocli.CommandLine.Parameters;
     commandListHeading = "%nTo change them:%n",
     footer = {
       "  flotilla nodes remove n3     moves its replicas to other nodes first",
-      "  flotilla nodes pause n3      it may be down for long without being replaced",
-      "  flotilla nodes resume n3     ends the pause, or the removal"
+      "  flotilla nodes pause n3      allows long downtime without replacement",
+      "  flotilla nodes resume n3     ends the pause, or cancels the removal"
     })
 public final class NodesCommand implements Callable<Integer> {
   @Mixin private ClientOptions options = new ClientOptions();
@@ -104,7 +104,7 @@ public final class NodesCommand implements Callable<Integer> {
 
   @Command(
       name = "remove",
-      description = "Moves a node's replicas to others, and removes it. It may be dead.")
+      description = "Moves a node's replicas to other nodes, and removes it. The node may be down.")
   int remove(
       @Mixin ClientOptions options,
       @Mixin ChangeFlags flags,
@@ -122,7 +122,7 @@ public final class NodesCommand implements Callable<Integer> {
 
   @Command(
       name = "pause",
-      description = "For maintenance: moves a node's leaderships, and keeps its replicas for it.")
+      description = "For maintenance: transfers a node's leaderships, and keeps its replicas assigned to it.")
   int pause(
       @Mixin ClientOptions options,
       @Mixin ChangeFlags flags,
@@ -148,7 +148,7 @@ public final class NodesCommand implements Callable<Integer> {
         .anyMatch(step -> step.waitsFor().isEmpty());
   }
 
-  @Command(name = "resume", description = "Ends a pause, or keeps a node that is being removed.")
+  @Command(name = "resume", description = "Ends a node's pause, or cancels its removal.")
   int resume(
       @Mixin ClientOptions options,
       @Mixin ChangeFlags flags,

@@ -25,14 +25,14 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "placement",
     description = {
-      "Shows what the cluster repairs and balances by itself.",
-      "Each step has its reason, and a step that waits says what for."
+      "Shows the cluster's automatic repair and rebalancing steps.",
+      "Each step is listed with its reason and, if it is blocked, with what it is waiting for."
     },
     commandListHeading = "%nTo control it:%n",
     footer = {
-      "  flotilla placement pause                  only operators' orders run",
+      "  flotilla placement pause                  runs only what operators request",
       "  flotilla placement --dry-run              what would start if it were not paused",
-      "  flotilla placement set dead-after=5m      replaces a silent node's voters sooner",
+      "  flotilla placement set dead-after=5m      replaces an unresponsive node's voters sooner",
       "  flotilla placement set sites=a,b,c        leaders go to the zone a; no zone gets a majority",
       "  flotilla placement pin g1                 g1 stays on its nodes"
     })
@@ -69,16 +69,16 @@ public final class PlacementCommand implements Callable<Integer> {
     return show(options, new TopologyApi(options.client()).pausePlacement(true, isDryRun(own)));
   }
 
-  @Command(name = "resume", description = "Ends the pause.")
+  @Command(name = "resume", description = "Resumes automatic placement.")
   int resume(@Mixin ClientOptions options, @Mixin DryRun own) {
     return show(options, new TopologyApi(options.client()).pausePlacement(false, isDryRun(own)));
   }
 
-  @Command(name = "set", description = "Changes settings; flotilla placement lists them.")
+  @Command(name = "set", description = "Changes placement settings; flotilla placement lists them.")
   int set(
       @Mixin ClientOptions options,
       @Mixin DryRun own,
-      @Parameters(paramLabel = "KEY=VALUE", arity = "1..*", description = "As in dead-after=5m.")
+      @Parameters(paramLabel = "KEY=VALUE", arity = "1..*", description = "A setting, as in dead-after=5m.")
           List<String> assignments) {
     Map<String, String> settings = new LinkedHashMap<>();
     for (String assignment : assignments) {
@@ -96,7 +96,7 @@ public final class PlacementCommand implements Callable<Integer> {
   int pin(
       @Mixin ClientOptions options,
       @Mixin DryRun own,
-      @Parameters(paramLabel = "GROUP", description = "As in g1.") String group) {
+      @Parameters(paramLabel = "GROUP", description = "The group, as in g1.") String group) {
     return show(options, new TopologyApi(options.client()).pinGroup(group, true, isDryRun(own)));
   }
 
@@ -104,7 +104,7 @@ public final class PlacementCommand implements Callable<Integer> {
   int unpin(
       @Mixin ClientOptions options,
       @Mixin DryRun own,
-      @Parameters(paramLabel = "GROUP", description = "As in g1.") String group) {
+      @Parameters(paramLabel = "GROUP", description = "The group, as in g1.") String group) {
     return show(options, new TopologyApi(options.client()).pinGroup(group, false, isDryRun(own)));
   }
 

@@ -34,7 +34,7 @@ import tools.jackson.databind.JsonNode;
 @Command(
     name = "quota",
     description = {
-      "Shows each quota with its use, and what it has refused or evicted.",
+      "Shows each quota with its usage, rejected writes and evicted keys.",
       "A quota limits the bytes under a prefix, as flotilla du counts them."
     },
     commandListHeading = "%nTo change them:%n",
@@ -74,7 +74,8 @@ public final class QuotasCommand implements Callable<Integer> {
       name = "set",
       description = {
         "Adds a quota, or changes the one with this prefix.",
-        "Beyond it, writes that add bytes are refused. If it would evict keys at once, the command shows how much, and asks."
+        "Over the quota, writes that add bytes are refused. If the change would evict keys immediately,",
+        "the command shows how much, and asks for confirmation."
       })
   int set(
       @Mixin ClientOptions options,
@@ -88,15 +89,15 @@ public final class QuotasCommand implements Callable<Integer> {
       @Option(
               names = "--evict",
               description =
-                  "Deletes the keys that were unused for longest, instead of refusing writes.")
+                  "Evicts the least recently used keys instead of refusing writes.")
           boolean evictAll,
       @Option(
               names = "--evict-volatile",
               description =
-                  "Like --evict, but deletes only keys that have a TTL. Refuses writes if the others fill the quota.")
+                  "Like --evict, but evicts only keys that have a TTL. Refuses writes if keys without a TTL fill the quota.")
           boolean onlyVolatile,
-      @Option(names = "--yes", description = "Does not ask before it evicts.") boolean yes,
-      @Parameters(paramLabel = "PREFIX", description = "As in redis/1/ for Redis's database 1.")
+      @Option(names = "--yes", description = "Evicts without asking for confirmation.") boolean yes,
+      @Parameters(paramLabel = "PREFIX", description = "The key prefix, as in redis/1/ for Redis's database 1.")
           String prefix)
       throws IOException {
     if (evictAll && onlyVolatile) {
@@ -166,7 +167,7 @@ public final class QuotasCommand implements Callable<Integer> {
     }
   }
 
-  @Command(name = "remove", description = "Removes a quota. Its keys stay.")
+  @Command(name = "remove", description = "Removes a quota. Its keys are kept.")
   int remove(
       @Mixin ClientOptions options,
       @Parameters(paramLabel = "PREFIX", description = "The prefix of the quota.") String prefix) {
