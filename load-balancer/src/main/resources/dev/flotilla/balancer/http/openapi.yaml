@@ -4,28 +4,28 @@ info:
   version: "1"
   license: {name: Apache-2.0}
   description: |
-    A sharded, linearizable key-value database. A write answered with success is on the disks of a majority of its
-    group. Every error has an outcome: `not_applied` had no effect and never will, `unknown` may or may not take effect.
-    Operations on one key are linearizable, unless a read names a weaker consistency. Transactions span any keys.
+    A sharded, linearizable key-value database. An acknowledged write is durable on a majority of its group's replicas.
+    Every error has an outcome: `not_applied` had no effect and never will, `unknown` may or may not take effect.
+    Operations on one key are linearizable, unless a read requests a weaker consistency. Transactions span any keys.
 
-    A request with `X-Client-Id` and `X-Request-Seq` can be repeated through any balancer: it takes effect once and gets
-    one answer.
+    A request with `X-Client-Id` and `X-Request-Seq` can be retried through any balancer: it takes effect once and gets
+    the same response.
 
-    Any path answers 400, 408, 414, 417 and 431 to a malformed, slow or oversized request, 415 to a body with a
-    `Content-Encoding`, 403 to a change sent by a page of another site, and 421 to a public host name that
+    Any path returns 400, 408, 414, 417 or 431 for a malformed, slow or oversized request, 415 for a body with a
+    `Content-Encoding`, 403 for a cross-site request that changes state, and 421 for a public host name that
     `balancer.host-names` does not list.
 
-    With access enabled, all but the health probes and the dashboard's files answer 401 to a request without a valid
-    token, and 403 to a user who lacks a right.
+    With access control enabled, all routes except the health probes and the dashboard's files return 401 for a request
+    without a valid token, and 403 for a user who lacks a permission.
 security: [{}, {token: []}]
 paths:
   /request:
     post:
-      summary: Sets, gets or deletes a key by a form
+      summary: Set, get or delete a key with a form post
       operationId: sendForm
       tags: [Keys]
       description: |
-        The field `request` is `SET|key|value`, `GET|key|` or `DELETE|key|`, split at its first two bars; the field
+        The field `request` is `SET|key|value`, `GET|key|` or `DELETE|key|`, split at its first two vertical bars; the field
         `key` repeats the key. Keys and values are UTF-8 text, up to 4 KiB and 4 MiB in a new cluster.
       parameters: &call
         - {$ref: "#/components/parameters/ClientId"}
@@ -49,9 +49,9 @@ paths:
             Done. `response` is empty for SET and DELETE, `1|value` for a GET that found the key and `0|` for one that
             did not. A value that is not UTF-8 text contains replacement characters.
           headers: &origin
-            X-Flotilla-Group: {schema: {type: string}, description: "The group's name, or `none` when none was asked."}
+            X-Flotilla-Group: {schema: {type: string}, description: "The group's name, or `none` if no group was contacted."}
             X-Flotilla-Term: {schema: {type: integer, format: int64}}
-            X-Flotilla-Revision: {schema: {type: integer, format: int64}, description: "Of the key; 0 when absent or not known."}
+            X-Flotilla-Revision: {schema: {type: integer, format: int64}, description: "The key's revision, or 0 if the key is absent or the revision is unknown."}
           content: {application/json: {schema: {$ref: "#/components/schemas/FormAnswer"}}}
         "400":
           description: "A field is missing, the verb is unknown, or the keys differ or are empty."
@@ -73,7 +73,7 @@ paths:
           Any bytes, percent-encoded where a path requires it. Slashes need no encoding; the path is not normalized.
         schema: {type: string}
     put:
-      summary: Sets a key to the bytes of the body
+      summary: Set a key to the bytes of the body
       operationId: setKey
       tags: [Keys]
       parameters:
@@ -85,7 +85,7 @@ paths:
         - {$ref: "#/components/parameters/IfNoneMatch"}
         - name: ttl
           in: query
-          description: "Time to live: a duration such as `500ms`, `1h30m` or `7d`. Default: until deleted."
+          description: "Time to live: a duration such as `500ms`, `1h30m` or `7d`. Default: no expiry."
           schema: {type: string, example: "30s"}
       requestBody:
         required: true
@@ -109,28 +109,28 @@ paths:
         "507": {$ref: "#/components/responses/QuotaFull"}
         default: {$ref: "#/components/responses/Internal"}
     post:
-      summary: Adds to a counter, or gives a key a new time to live
+      summary: Increment a counter, or set a key's time to live
       operationId: addToOrTouchKey
       tags: [Keys]
       description: |
         Either `add` or `touch` is required.
 
-        A counter is a whole number of 64 bits in decimal, so a GET shows it. An absent key counts from 0. Nothing
-        happens when the sum would be outside the bounds or 64 bits.
+        A counter is a 64-bit decimal integer, so a GET shows it. An absent key starts at 0. Nothing
+        happens when the sum would be outside the bounds or overflow.
 
-        `touch` leaves the value and the revision as they are. `include=value` answers the value, if it has 16 KiB or
+        `touch` leaves the value and the revision unchanged. `include=value` returns the value if it is 16 KiB or
         less; a larger one is refused with TOO_LARGE, and nothing happens.
       parameters:
         - {$ref: "#/components/parameters/ClientId"}
         - {$ref: "#/components/parameters/RequestSeq"}
         - {$ref: "#/components/parameters/AckedBelow"}
         - {$ref: "#/components/parameters/Timeout"}
-        - {name: add, in: query, description: May be negative., schema: {type: integer, format: int64}}
+        - {name: add, in: query, description: "The increment, which may be negative.", schema: {type: integer, format: int64}}
         - {name: min, in: query, description: Minimum sum allowed., schema: {type: integer, format: int64}}
         - {name: max, in: query, description: Maximum sum allowed., schema: {type: integer, format: int64}}
         - name: ttl
           in: query
-          description: "Time to live of a new counter. An existing one keeps its own."
+          description: Time to live of a new counter. An existing counter keeps its TTL.
           schema: {type: string, example: "30s"}
         - {name: touch, in: query, description: The new time to live., schema: {type: string, example: "30s"}}
         - &returnValue
@@ -148,12 +148,12 @@ paths:
             X-Flotilla-Term: {schema: {type: integer, format: int64}}
             X-Flotilla-Revision: {schema: {type: integer, format: int64}}
             ETag: {schema: {type: string}, description: The key's revision in quotes.}
-            X-Flotilla-Expires-In: &timeLeft {schema: {type: string}, description: "The time that the key has left, if the request has a TTL."}
+            X-Flotilla-Expires-In: &timeLeft {schema: {type: string}, description: "The key's remaining TTL, if the request has a TTL."}
           content: &sumOrValue
             text/plain: {schema: {type: string, example: "42"}}
             application/octet-stream: {schema: {type: string, format: binary}}
         "201": {description: The key is new; the body is the sum., headers: *counted, content: *sumOrValue}
-        "204": {description: Touched., headers: *originAndTag}
+        "204": {description: The TTL was updated., headers: *originAndTag}
         "400": {$ref: "#/components/responses/BadRequest"}
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/NotANumber"}
@@ -165,7 +165,7 @@ paths:
         "507": {$ref: "#/components/responses/QuotaFull"}
         default: {$ref: "#/components/responses/Internal"}
     get:
-      summary: Reads a key
+      summary: Read a key
       operationId: getKey
       tags: [Keys]
       parameters: &read
@@ -173,8 +173,8 @@ paths:
         - name: consistency
           in: query
           description: |
-            `linearizable`: sees every write answered before. `lease`: the same by the leader's lease, if leases are
-            switched on. `stale`: the state of any replica.
+            `linearizable`: sees every previously acknowledged write. `lease`: the same, using the leader's lease, if
+            leases are enabled. `stale`: the state of any replica.
           schema: {$ref: "#/components/schemas/Consistency"}
         - {$ref: "#/components/parameters/IfMatch"}
         - name: If-None-Match
@@ -189,10 +189,10 @@ paths:
             X-Flotilla-Term: {schema: {type: integer, format: int64}}
             X-Flotilla-Revision: {schema: {type: integer, format: int64}}
             ETag: {schema: {type: string}, description: The key's revision in quotes.}
-            X-Flotilla-Change-Revision: {schema: {type: integer, format: int64}, description: "For `if_change_revision` in a transaction. A touch raises it too."}
-            X-Flotilla-Expires-In: {schema: {type: string}, description: "Such as `29500ms`; only for a key with a TTL."}
+            X-Flotilla-Change-Revision: {schema: {type: integer, format: int64}, description: The revision to pass as `if_change_revision` in a transaction. A touch also increases it.}
+            X-Flotilla-Expires-In: {schema: {type: string}, description: "The remaining TTL, such as `29500ms`; only for a key with a TTL."}
           content: {application/octet-stream: {schema: {type: string, format: binary}}}
-        "304": {description: "`If-None-Match` names the key's revision.", headers: *originAndTag}
+        "304": {description: "`If-None-Match` matches the key's revision.", headers: *originAndTag}
         "400": {$ref: "#/components/responses/BadRequest"}
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/WrongType"}
@@ -203,7 +203,7 @@ paths:
         "504": {$ref: "#/components/responses/Timeout"}
         default: {$ref: "#/components/responses/Internal"}
     head:
-      summary: The headers of GET, without the value
+      summary: Get the headers of GET, without the value
       operationId: headKey
       tags: [Keys]
       parameters: *read
@@ -220,7 +220,7 @@ paths:
         "504": {description: As for GET.}
         default: {description: As for GET.}
     delete:
-      summary: Deletes a key
+      summary: Delete a key
       operationId: deleteKey
       tags: [Keys]
       parameters:
@@ -248,24 +248,24 @@ paths:
         default: {$ref: "#/components/responses/Internal"}
   /v1/kv:
     get:
-      summary: Lists keys
+      summary: List keys
       operationId: listKeys
       tags: [Keys]
       description: |
-        In the order of their bytes, over all groups. A key that exists during the whole listing appears exactly once;
+        Keys are listed in byte order, across all groups. A key that exists during the whole listing appears exactly once;
         the pages are not a snapshot. A page may hold fewer keys than `limit`. The last page has a null `cursor`. Repeat
         the other parameters with the cursor.
       parameters:
         - {name: prefix, in: query, schema: {type: string}}
         - {name: start, in: query, description: The first key., schema: {type: string}}
-        - {name: end, in: query, description: The first key that is not listed any more., schema: {type: string}}
+        - {name: end, in: query, description: "The end of the range, exclusive.", schema: {type: string}}
         - {name: values, in: query, description: "Whether to list values, except those over 64 KiB.", schema: {type: boolean, default: false}}
         - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 1000, default: 100}}
-        - {name: cursor, in: query, description: From the previous page., schema: {type: string}}
+        - {name: cursor, in: query, description: The cursor from the previous page., schema: {type: string}}
         - {$ref: "#/components/parameters/Timeout"}
       responses:
         "200":
-          description: Some keys.
+          description: One page of keys.
           content:
             application/json:
               schema:
@@ -280,15 +280,15 @@ paths:
                       type: object
                       required: [revision, size]
                       properties:
-                        key: {type: string, description: If it is UTF-8 text.}
-                        key_base64: {type: string, description: Otherwise.}
+                        key: {type: string, description: Present if the bytes are valid UTF-8.}
+                        key_base64: {type: string, description: Present if the bytes are not valid UTF-8.}
                         revision: {type: integer, format: int64}
-                        size: {type: integer, description: Bytes of the value; 0 for a collection.}
-                        bytes: {type: integer, format: int64, description: "Only for a Redis collection: the bytes of its name and its parts, as `/api/sizes` counts them."}
+                        size: {type: integer, description: The value's size in bytes; 0 for a collection.}
+                        bytes: {type: integer, format: int64, description: "Only for a Redis collection: the bytes of its name and its internal records, as `/api/sizes` counts them."}
                         type: {type: string, description: "Only for a Redis collection, which has no value here: `hash`, `list`, `set`, `zset` or `stream`."}
-                        expires_at_millis: {type: integer, format: int64, description: "On the group's clock; only for a key with a TTL."}
-                        value: {type: string, description: If it is UTF-8 text.}
-                        value_base64: {type: string, description: Otherwise.}
+                        expires_at_millis: {type: integer, format: int64, description: "The expiry time, on the group's clock; only for a key with a TTL."}
+                        value: {type: string, description: Present if the bytes are valid UTF-8.}
+                        value_base64: {type: string, description: Present if the bytes are not valid UTF-8.}
                   cursor: {type: string, nullable: true}
         "400": {$ref: "#/components/responses/BadRequest"}
         "413": {$ref: "#/components/responses/TooLarge"}
@@ -297,18 +297,18 @@ paths:
         "504": {$ref: "#/components/responses/Timeout"}
         default: {$ref: "#/components/responses/Internal"}
     delete:
-      summary: Deletes the keys with a prefix
+      summary: Delete the keys with a prefix
       operationId: deleteKeys
       tags: [Keys]
       description: |
-        It lists and deletes up to 1,000 keys at a time, until none is left or the caller disconnects. It is not a
-        transaction: a key that is written meanwhile may stay. After an error with the outcome `unknown`, some keys may
+        Lists and deletes up to 1,000 keys at a time, until none is left or the caller disconnects. It is not a
+        transaction: a key that is written concurrently may remain. After an error with the outcome `unknown`, some keys may
         be gone; repeat the request to delete the rest. The timeout applies to each step.
       parameters:
-        - {name: prefix, in: query, description: "Not empty. Required unless `all` is true.", schema: {type: string}}
+        - {name: prefix, in: query, description: Must not be empty. Required unless `all` is true., schema: {type: string}}
         - {name: all, in: query, description: "Deletes every key, instead of those with a prefix.", schema: {type: boolean, default: false}}
-        - {name: limit, in: query, description: "Takes one step of at most this many keys, and returns a cursor. Needs the right to read the prefix too.", schema: {type: integer, minimum: 1, maximum: 1000}}
-        - {name: cursor, in: query, description: From the previous step., schema: {type: string}}
+        - {name: limit, in: query, description: "Deletes at most this many keys in one step, and returns a cursor. Also needs read permission for the prefix.", schema: {type: integer, minimum: 1, maximum: 1000}}
+        - {name: cursor, in: query, description: The cursor from the previous step., schema: {type: string}}
         - {$ref: "#/components/parameters/Timeout"}
       responses:
         "200":
@@ -321,7 +321,7 @@ paths:
                 required: [deleted, cursor]
                 properties:
                   deleted: {type: integer, format: int64, description: How many keys this request deleted.}
-                  cursor: {type: string, nullable: true, description: Null when no step is left.}
+                  cursor: {type: string, nullable: true, description: Null after the last step.}
         "400": {$ref: "#/components/responses/BadRequest"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "429": {$ref: "#/components/responses/Overloaded"}
@@ -330,39 +330,38 @@ paths:
         default: {$ref: "#/components/responses/Internal"}
   /v1/kv:watch:
     get:
-      summary: Follows the changes of a key or prefix
+      summary: Watch a key or prefix for changes
       operationId: watchKeys
       description: |
-        Server-sent events. `changes` has the changes of some keys since the last event, in the order of each key:
+        Server-sent events. `changes` has the changes of some keys since the last event, in order for each key:
         `{"changes":[{"type":"put","key":"a","revision":5,"value":"1"},{"type":"delete","key":"b","revision":6}]}`. An
-        expired key is deleted too. Keys and values that are not UTF-8 come as `key_base64` and `value_base64`.
-        The change of a Redis collection has no value, but a `value_type` such as `hash`.
+        expiry is reported as a delete. Keys and values that are not UTF-8 are sent as `key_base64` and `value_base64`.
+        A change to a Redis collection has no value, but a `value_type` such as `hash`.
 
-        `position` has no changes, `{"changes":[]}`, and only a newer id. The first one says that the watch has begun.
+        `position` has no changes, `{"changes":[]}`, and only a newer id. The first one confirms that the watch has started.
 
         A client that reconnects with `Last-Event-ID`, as browsers do, misses nothing and gets nothing twice, with any
-        balancer. After a long time the changes are no longer known: then `missed` comes, as it does for an id that is ahead of
-        the cluster. List the keys again after
-        it, and ignore changes whose revision is smaller than the one listed. An expiry carries the revision of the
-        value that expired.
+        balancer. After a long time the changes are no longer retained, and the event `missed` is sent, as it is for an
+        id that is ahead of the cluster. List the keys again after it, and ignore changes whose revision is smaller than
+        the one listed. An expiry carries the revision of the value that expired.
       parameters:
-        - {name: key, in: query, description: This key only., schema: {type: string}}
-        - {name: prefix, in: query, description: "All keys that begin with it. Default: all keys.", schema: {type: string}}
+        - {name: key, in: query, description: Watches only this key., schema: {type: string}}
+        - {name: prefix, in: query, description: "Watches all keys with this prefix. Default: all keys.", schema: {type: string}}
         - {name: after, in: query, description: "The same as Last-Event-ID; the header takes precedence.", schema: {type: string}}
-        - {name: Last-Event-ID, in: header, description: "The id of the last event. Default: only what happens from now on.", schema: {type: string}}
+        - {name: Last-Event-ID, in: header, description: "The id of the last event. Default: only future changes.", schema: {type: string}}
       responses:
         "200": {description: The changes., content: {text/event-stream: {schema: {type: string}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
         default: {$ref: "#/components/responses/Internal"}
   /v1/kv:batch:
     post:
-      summary: Carries out up to 1,000 independent operations
+      summary: Execute up to 1,000 independent operations
       operationId: runBatch
       tags: [Keys]
       description: |
-        At the same time and in no order; each is answered in its place with the status it would have had alone. A batch
-        with an invalid operation is refused as a whole. With `X-Client-Id` the operations take the numbers from
-        `X-Request-Seq` on, one each. For all or nothing, use `/v1/kv:txn`.
+        The operations run concurrently, in no defined order. Each result has its operation's position, and the status
+        of the equivalent single request. A batch with an invalid operation is refused as a whole. With `X-Client-Id`
+        the operations take consecutive sequence numbers, starting at `X-Request-Seq`. For atomicity, use `/v1/kv:txn`.
       parameters: *call
       requestBody:
         required: true
@@ -392,13 +391,13 @@ paths:
                       if_revision: {type: integer, format: int64}
                       if_absent: {type: boolean}
                       if_present: {type: boolean}
-                      delta: {type: integer, format: int64, description: For add.}
-                      min: {type: integer, format: int64, description: For add.}
-                      max: {type: integer, format: int64, description: For add.}
-                      return_value: {type: boolean, description: For delete and touch.}
+                      delta: {type: integer, format: int64, description: Applies to add.}
+                      min: {type: integer, format: int64, description: Applies to add.}
+                      max: {type: integer, format: int64, description: Applies to add.}
+                      return_value: {type: boolean, description: Applies to delete and touch.}
       responses:
         "200":
-          description: An answer for each operation, in their order.
+          description: One result per operation, in request order.
           content:
             application/json:
               schema:
@@ -413,15 +412,15 @@ paths:
                       type: object
                       required: [status, outcome, group]
                       properties:
-                        status: {type: integer, description: As of the single operation.}
+                        status: {type: integer, description: The status of the equivalent single request.}
                         outcome: {$ref: "#/components/schemas/Outcome"}
                         group: {type: string}
                         revision: {type: integer, format: int64}
-                        change_revision: {type: integer, format: int64, description: After a get that found its key.}
-                        sum: {type: integer, format: int64, description: After an add.}
-                        expires_in_millis: {type: integer, format: int64, description: "The time that the key has left, where the single operation has `X-Flotilla-Expires-In`."}
-                        value: {type: string, description: If it is UTF-8 text.}
-                        value_base64: {type: string, description: Otherwise.}
+                        change_revision: {type: integer, format: int64, description: Returned by a get that found its key.}
+                        sum: {type: integer, format: int64, description: Returned by an add.}
+                        expires_in_millis: {type: integer, format: int64, description: "The key's remaining TTL, if the equivalent single request returns `X-Flotilla-Expires-In`."}
+                        value: {type: string, description: Present if the bytes are valid UTF-8.}
+                        value_base64: {type: string, description: Present if the bytes are not valid UTF-8.}
                         code: {type: string}
                         retryable: {type: boolean}
                         detail: {type: string}
@@ -432,16 +431,16 @@ paths:
         default: {$ref: "#/components/responses/Internal"}
   /v1/kv:txn:
     post:
-      summary: Carries out up to 1,000 operations as one transaction
+      summary: Execute up to 1,000 operations as one transaction
       operationId: runTransaction
       tags: [Keys]
       description: |
-        The operations run in order at one instant, and each sees the writes before it. If one fails, none has an
-        effect, and the error's field `op` names it. One `X-Request-Seq` numbers the whole transaction.
+        The operations run atomically and in order, and each sees the writes before it. If one fails, none has an
+        effect, and the error's field `op` identifies it. One `X-Request-Seq` numbers the whole transaction.
 
-        It has up to 4.5 MiB of keys and values. It returns up to 16 KiB of values if it writes, and otherwise up to 4.5 MiB.
-        An operation has one condition at most; `check` has nothing else. A transaction is always linearizable, so
-        any other `consistency` is refused.
+        A transaction may contain up to 4.5 MiB of keys and values. It returns up to 16 KiB of values if it writes, and
+        otherwise up to 4.5 MiB. An operation has at most one condition; `check` is only a condition. A transaction is
+        always linearizable, so any other `consistency` is refused.
       parameters: *call
       requestBody:
         required: true
@@ -467,19 +466,19 @@ paths:
                       key_base64: {type: string, description: Any bytes.}
                       value: {type: string, description: UTF-8 text.}
                       value_base64: {type: string, description: Any bytes.}
-                      ttl: {type: string, description: "For put, add and touch."}
-                      keep_ttl: {type: boolean, description: "For put. A present key keeps its expiry; `ttl` applies to a new one."}
-                      if_change_revision: {type: integer, format: int64, description: For every operation. 0 means that the key is absent.}
-                      if_revision: {type: integer, format: int64, description: Not for get and add.}
-                      if_absent: {type: boolean, description: For put and check.}
-                      if_present: {type: boolean, description: Not for get and add.}
-                      delta: {type: integer, format: int64, description: For add.}
-                      min: {type: integer, format: int64, description: For add.}
-                      max: {type: integer, format: int64, description: For add.}
-                      return_value: {type: boolean, description: For delete and touch.}
+                      ttl: {type: string, description: "Applies to put, add and touch."}
+                      keep_ttl: {type: boolean, description: Applies to put. A present key keeps its expiry; `ttl` applies to a new one.}
+                      if_change_revision: {type: integer, format: int64, description: Applies to every operation. 0 means that the key is absent.}
+                      if_revision: {type: integer, format: int64, description: Does not apply to get and add.}
+                      if_absent: {type: boolean, description: Applies to put and check.}
+                      if_present: {type: boolean, description: Does not apply to get and add.}
+                      delta: {type: integer, format: int64, description: Applies to add.}
+                      min: {type: integer, format: int64, description: Applies to add.}
+                      max: {type: integer, format: int64, description: Applies to add.}
+                      return_value: {type: boolean, description: Applies to delete and touch.}
       responses:
         "200":
-          description: All operations took effect. Their results are in their order.
+          description: All operations took effect. The results are in request order.
           headers: *origin
           content:
             application/json:
@@ -495,37 +494,37 @@ paths:
                       type: object
                       required: [status]
                       properties:
-                        status: {type: integer, description: "As of the single operation: 404 for an absent key, which is no failure. 200 for check."}
+                        status: {type: integer, description: "The status of the equivalent single request: 404 for an absent key, which is not a failure. 200 for check."}
                         revision: {type: integer, format: int64}
-                        change_revision: {type: integer, format: int64, description: "After a get. A touch raises it too; 0 for an absent key."}
-                        sum: {type: integer, format: int64, description: After an add.}
-                        expires_in: {type: string, description: "After a get of a key with a TTL, such as `29500ms`."}
-                        value: {type: string, description: If it is UTF-8 text.}
-                        value_base64: {type: string, description: Otherwise.}
+                        change_revision: {type: integer, format: int64, description: Returned by a get; 0 for an absent key. A touch also increases it.}
+                        sum: {type: integer, format: int64, description: Returned by an add.}
+                        expires_in: {type: string, description: "The remaining TTL, such as `29500ms`. Returned by a get of a key with a TTL."}
+                        value: {type: string, description: Present if the bytes are valid UTF-8.}
+                        value_base64: {type: string, description: Present if the bytes are not valid UTF-8.}
         "400": {$ref: "#/components/responses/BadRequest"}
         "409": {$ref: "#/components/responses/NotANumber"}
         "412": {description: "PRECONDITION_FAILED or OUT_OF_BOUNDS; no operation had an effect.", content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
-        "413": {description: "TOO_LARGE: a key, a value, the transaction or its answer exceeds a limit.", content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
+        "413": {description: "TOO_LARGE: a key, a value, the transaction or its response exceeds a limit.", content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
         "415": {$ref: "#/components/responses/UnsupportedMediaType"}
         "429": {$ref: "#/components/responses/Overloaded"}
-        "503": {description: "A group cannot serve now, other transactions held a key until the deadline (KEY_LOCKED), or an upgrade is not finalized.", content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
-        "504": {description: "No answer in time. All of it took effect or none.", content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
+        "503": {description: "A group is unavailable, other transactions held a key until the deadline (KEY_LOCKED), or an upgrade is not finalized.", content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
+        "504": {description: Timed out. Either the whole transaction took effect or none of it., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
         "507": {$ref: "#/components/responses/QuotaFull"}
         default: {$ref: "#/components/responses/Internal"}
   /v1/exchange:
     post:
-      summary: Carries out the calls of a Java client that goes through balancers
+      summary: Execute the calls of a Java client that goes through balancers
       operationId: exchangeCalls
       tags: [Keys]
       description: |
-        The body is one `flotilla.exchange.v1.ExchangeHeader` and 1 to 128 `Call` messages in protobuf, each after its
-        length. Each call needs the rights that it would need alone.
+        The body is one `flotilla.exchange.v1.ExchangeHeader` and 1 to 128 `Call` messages in protobuf, each prefixed
+        with its length. Each call needs the same permissions as a separate request.
       requestBody:
         required: true
         content: {application/x-protobuf: {schema: {type: string, format: binary}}}
       responses:
         "200":
-          description: An `Answer` for each call, in the order in which they end.
+          description: An `Answer` for each call, in order of completion.
           content: {application/x-protobuf: {schema: {type: string, format: binary}}}
         "400": {$ref: "#/components/responses/BadRequest"}
         "409": {description: The header names another cluster., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
@@ -535,7 +534,7 @@ paths:
         default: {$ref: "#/components/responses/Internal"}
   /v1/layout:
     get:
-      summary: What a Java client learns before its first request
+      summary: Get the cluster topology, which a Java client needs before its first request
       operationId: getLayout
       tags: [Cluster]
       description: |
@@ -547,19 +546,19 @@ paths:
           content: {application/x-protobuf: {schema: {type: string, format: binary}}}
   /livez:
     get:
-      summary: Whether the process runs
+      summary: Check whether the process is running
       operationId: isAlive
       tags: [Cluster]
       responses:
-        "200": {description: It runs.}
+        "200": {description: The process is running.}
   /reachz:
     get:
-      summary: Whether the balancer reaches any node
+      summary: Check whether the balancer can reach any node
       operationId: reachesCluster
       tags: [Cluster]
       responses:
         "200":
-          description: A node answers. Groups may still lack a leader.
+          description: A node responds. Groups may still lack a leader.
           content: &reach
             application/json:
               schema:
@@ -568,16 +567,16 @@ paths:
                 required: [reaches]
                 properties:
                   reaches: {type: boolean}
-                  minority: {type: boolean, description: Present if no group's majority answers.}
-        "503": {description: "No node answers, so a proxy should choose another balancer.", content: *reach}
+                  minority: {type: boolean, description: Present if no group's majority responds.}
+        "503": {description: "No node responds, so a proxy should choose another balancer.", content: *reach}
   /readyz:
     get:
-      summary: Whether every group has a leader that answers
+      summary: Check whether every group has a responsive leader
       operationId: isReady
       tags: [Cluster]
       responses:
         "200":
-          description: Every group has a leader that answers, and the balancer knows the users and the level of the cluster.
+          description: Every group has a responsive leader, and the balancer knows the users and the cluster's feature level.
           content: &ready
             application/json:
               schema:
@@ -592,20 +591,20 @@ paths:
                       title: GroupReadiness
                       type: object
                       properties: {group: {type: string}, ready: {type: boolean}}
-                  lacking: {type: array, items: {type: string}, description: Names of the groups without one.}
+                  lacking: {type: array, items: {type: string}, description: The groups without a responsive leader.}
                   causes: {type: array, items: {type: string}, description: "What is wrong and what to do, as in `g1: 1 of 3 voters answers; start n2 or n4`."}
-        "503": {description: Some groups have none., content: *ready}
+        "503": {description: Some groups have no responsive leader., content: *ready}
   /api/status:
     get:
-      summary: Groups, leaders, members
+      summary: Get the groups, leaders and members
       operationId: getStatus
       tags: [Cluster]
       responses:
         "200":
           description: |
             The cluster as this balancer knows it. `leader` of a group is the gRPC address of a leader that has just
-            answered, or null. A cluster of one group of the kind `kv` also has `leader` (the node's name), `clusterSize` and `nodes` at
-            the top.
+            responded, or null. A cluster of one group of the kind `kv` also has `leader` (the node's name),
+            `clusterSize` and `nodes` at the top level.
           content:
             application/json:
               schema:
@@ -619,13 +618,13 @@ paths:
                   leader: {type: string, nullable: true}
                   clusterSize: {type: integer}
                   progress: {$ref: "#/components/schemas/Progress"}
-                  spareNodes: {type: array, items: {type: string}, description: "Nodes that answer and have no replica. Like `progress`, `state` and `wantedSlots`, it is absent until the balancer has read `meta`."}
+                  spareNodes: {type: array, items: {type: string}, description: "Responsive nodes without a replica. Like `progress`, `state` and `wantedSlots`, it is absent until the balancer has read `meta`."}
                   sites: {$ref: "#/components/schemas/Sites"}
                   roundTrips: {$ref: "#/components/schemas/RoundTrips"}
-                  restorableAgeMillis: {type: integer, format: int64, description: Of the newest point that the worst backup target can restore; absent without one.}
+                  restorableAgeMillis: {type: integer, format: int64, description: The age of the newest restore point in the backup target that is furthest behind; absent if there is none.}
                   balancers:
                     type: array
-                    description: Below level 7, only the balancer that answers. The address of a closed port is empty.
+                    description: Below feature level 7, lists only the responding balancer. The address of a closed port is empty.
                     items:
                       title: Balancer
                       type: object
@@ -639,7 +638,7 @@ paths:
                         redis: {type: string}
                         redisSentinel: {type: string}
                         masters: {type: array, items: {type: string}, description: The Sentinel master names that point to this balancer.}
-                  staleReadsMillis: {type: integer, format: int64, description: How old a read may be at this balancer's port `balancer.redis-stale`; absent if that is closed.}
+                  staleReadsMillis: {type: integer, format: int64, description: The maximum staleness of a read at this balancer's port `balancer.redis-stale`; absent if that port is closed.}
                   backupTargets:
                     type: array
                     items:
@@ -647,34 +646,34 @@ paths:
                       type: object
                       properties:
                         name: {type: string}
-                        continuous: {type: boolean, description: Whether `flotilla backup run` should be writing to it.}
-                        ageKnown: {type: boolean, description: False if no node that answers has the time of `meta`.}
-                        restorableAgeMillis: {type: integer, format: int64, nullable: true, description: Null without a restorable point.}
-                        limitMillis: {type: integer, format: int64, nullable: true, description: The age at which it is late; null if no further backup is expected.}
+                        continuous: {type: boolean, description: Whether `flotilla backup run` should be writing to the target.}
+                        ageKnown: {type: boolean, description: False if no node that responds has the time of `meta`.}
+                        restorableAgeMillis: {type: integer, format: int64, nullable: true, description: Null if there is no restore point.}
+                        limitMillis: {type: integer, format: int64, nullable: true, description: The age at which the target is overdue; null if no further backup is expected.}
                         late: {type: boolean}
                   hotSlots:
                     type: array
-                    description: Slots that take a fifth or more of a busy group's requests, the busiest first.
+                    description: Slots that receive a fifth or more of a busy group's requests, the busiest first.
                     items:
                       title: HotSlot
                       type: object
                       properties:
                         group: {type: string}
                         slot: {type: integer}
-                        share: {type: number, description: "Of the group's requests for keys, from 0 to 1."}
-                        requestsPerSecond: {type: integer, format: int64, description: To the slot. An estimate.}
+                        share: {type: number, description: "The slot's fraction of the group's key requests, from 0 to 1."}
+                        requestsPerSecond: {type: integer, format: int64, description: The slot's estimated request rate.}
                   quotas: {type: array, items: {$ref: "#/components/schemas/QuotaStatus"}}
                   locks:
                     type: array
-                    description: The groups with unfinished transactions, that with the oldest lock first.
+                    description: The groups with unfinished transactions, oldest lock first.
                     items:
                       title: GroupLocks
                       type: object
                       properties:
                         group: {type: string}
                         locks: {type: integer, format: int64, description: Keys that transactions have locked.}
-                        decisions: {type: integer, format: int64, description: Committed transactions whose locks in other groups may still be there.}
-                        oldestLockMillis: {type: integer, format: int64, description: The age of the oldest lock; 0 without one.}
+                        decisions: {type: integer, format: int64, description: Committed transactions whose locks in other groups may still be unresolved.}
+                        oldestLockMillis: {type: integer, format: int64, description: The age of the oldest lock; 0 if there is none.}
                   findings:
                     type: array
                     description: What is wrong and what to do, the most severe first. Empty when all is well.
@@ -689,7 +688,7 @@ paths:
                         groups: {type: array, items: {type: string}}
                         commands: {type: array, items: {type: string}}
                         runbook: {type: string, description: Section of docs/operate/runbook.md.}
-                        since: {type: integer, format: int64, nullable: true, description: Milliseconds since 1970.}
+                        since: {type: integer, format: int64, nullable: true, description: Unix time in milliseconds.}
                   nodes: {type: array, items: {$ref: "#/components/schemas/Member"}}
                   groups:
                     type: array
@@ -702,9 +701,9 @@ paths:
                         leader: {type: string, nullable: true}
                         leaderNode: {type: string, nullable: true}
                         term: {type: integer, format: int64}
-                        size: {type: integer, description: Members.}
+                        size: {type: integer, description: The number of members.}
                         state: {type: string, enum: [founding, active, draining]}
-                        wantedSlots: {type: integer, description: What it owns once all moves are done.}
+                        wantedSlots: {type: integer, description: The number of slots that the group will own once all migrations finish.}
                         slots: {type: integer}
                         kind: {type: string, enum: [kv, mvcc], description: "`kv` owns slots, `mvcc` is one ordered keyspace."}
                         members: {type: array, items: {$ref: "#/components/schemas/Member"}}
@@ -714,10 +713,10 @@ paths:
       operationId: appendRecord
       tags: [Keys]
       description: |
-        Records are numbered from 1, one by one over all callers. Record N is the key `records/N`, with N in twenty
-        digits. No number is used twice, also after its record was deleted: the key `records.last` holds the last one.
-        After an answer with the outcome `unknown` a number may have no record. Each append waits for the previous one;
-        for more than some hundred a second use keys of your own.
+        Records are numbered consecutively from 1 across all callers. Record N is the key `records/N`, with N in twenty
+        digits. No number is used twice, even after its record was deleted: the key `records.last` holds the last one.
+        After a response with the outcome `unknown` a number may have no record. Each append waits for the previous one;
+        for more than a few hundred per second, use your own keys.
       requestBody:
         required: true
         content:
@@ -729,7 +728,7 @@ paths:
               properties: {data: {type: string}, source: {type: string}}
       responses:
         "200":
-          description: The record is on the disks of a majority.
+          description: The record is durable on a majority of replicas.
           content:
             application/json:
               schema:
@@ -750,7 +749,7 @@ paths:
         default: {$ref: "#/components/responses/Internal"}
   /api/health:
     post:
-      summary: Commit an entry in every group and say how long it took
+      summary: Commit an entry in every group and report the latency
       operationId: checkHealth
       tags: [Cluster]
       responses:
@@ -776,11 +775,11 @@ paths:
                         term: {type: integer, format: int64}
                         micros: {type: integer, format: int64}
                         message: {type: string, nullable: true}
-        "503": {description: Some groups did not., content: *health}
+        "503": {description: Some groups did not commit an entry., content: *health}
         "429": {$ref: "#/components/responses/Overloaded"}
   /api/ring:
     get:
-      summary: Which group owns which slots
+      summary: Get the assignment of slots to groups
       operationId: getRing
       tags: [Cluster]
       responses:
@@ -798,14 +797,14 @@ paths:
                   runs: {type: array, items: {type: array, items: {type: integer}}}
   /api/locate:
     get:
-      summary: Where a key lives
+      summary: Locate a key
       operationId: locateKey
       tags: [Cluster]
       parameters:
         - {name: key, in: query, required: true, schema: {type: string}}
       responses:
         "200":
-          description: Its slot, group, leader and members.
+          description: The key's slot, group, leader and members.
           content:
             application/json:
               schema:
@@ -830,7 +829,7 @@ paths:
           application/json: {schema: {title: TransferRequest, type: object, required: [group], properties: {group: {type: string}}}}
       responses:
         "200":
-          description: Another node leads.
+          description: Another node is now the leader.
           content: &stepped
             application/json:
               schema:
@@ -841,7 +840,7 @@ paths:
                   done: {type: boolean}
                   leader: {type: string, nullable: true}
                   message: {type: string}
-        "503": {description: "No transfer, or none in time.", content: *stepped}
+        "503": {description: The transfer failed or timed out., content: *stepped}
         "400": {$ref: "#/components/responses/BadRequest"}
         "403": {$ref: "#/components/responses/Forbidden"}
         "404": {description: There is no such group., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
@@ -877,19 +876,19 @@ paths:
         "400": {$ref: "#/components/responses/BadRequest"}
         "403": {$ref: "#/components/responses/Forbidden"}
         "404": {description: Not enabled., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
-        "409": {description: Not possible in the node's present state., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
+        "409": {description: Not possible in the node's current state., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/UnsupportedMediaType"}
   /api/groups:
     get:
-      summary: Groups, nodes and the progress of changes
+      summary: Get the groups, nodes and progress of changes
       operationId: listGroups
       tags: [Cluster]
       responses:
         "200": {$ref: "#/components/responses/Overview"}
         default: {$ref: "#/components/responses/NoLeader"}
     post:
-      summary: Add a group, or keep one that is being removed
+      summary: Add a group, or cancel its removal
       operationId: addGroup
       tags: [Cluster]
       parameters:
@@ -906,8 +905,8 @@ paths:
               properties:
                 name: {type: string}
                 kind: {type: string, enum: [kv, mvcc], default: kv}
-                weight: {type: integer, description: "The group's share of the ring, relative to the others. Absent or 0: 1 for a new group."}
-                nodes: {type: array, items: {type: string}, description: "Its first members. Absent or empty: the least loaded nodes."}
+                weight: {type: integer, description: "The group's share of the ring, relative to the others. If absent or 0, a new group gets 1."}
+                nodes: {type: array, items: {type: string}, description: "The group's initial members. If absent or empty, the least loaded nodes are chosen."}
       responses:
         "200": {$ref: "#/components/responses/Changed"}
         "400": {$ref: "#/components/responses/BadRequest"}
@@ -950,7 +949,7 @@ paths:
         default: {$ref: "#/components/responses/ChangeFailed"}
   /api/nodes:
     get:
-      summary: The same document as /api/groups
+      summary: Get the same document as /api/groups
       operationId: listNodes
       tags: [Cluster]
       responses:
@@ -973,7 +972,7 @@ paths:
         default: {$ref: "#/components/responses/ChangeFailed"}
   /api/nodes/{name}/resume:
     post:
-      summary: End a node's pause, or keep a node that is being removed
+      summary: End a node's pause, or cancel its removal
       operationId: resumeNode
       tags: [Cluster]
       parameters:
@@ -987,7 +986,7 @@ paths:
         default: {$ref: "#/components/responses/ChangeFailed"}
   /api/nodes/{name}/pause:
     post:
-      summary: Move a node's leaderships, and keep its replicas while it is away
+      summary: Transfer a node's leaderships, and keep its replicas assigned while it is down
       operationId: pauseNode
       tags: [Cluster]
       parameters:
@@ -1000,7 +999,7 @@ paths:
         default: {$ref: "#/components/responses/ChangeFailed"}
   /api/balancers/{name}:
     delete:
-      summary: Forget a balancer that no longer runs
+      summary: Unregister a balancer that no longer runs
       operationId: removeBalancer
       tags: [Cluster]
       parameters:
@@ -1021,7 +1020,7 @@ paths:
         default: {$ref: "#/components/responses/ChangeFailed"}
   /api/placement:
     get:
-      summary: What the planner does and waits for, and its settings
+      summary: Get the placement planner's running and waiting steps, and its settings
       operationId: getPlacement
       tags: [Cluster]
       responses:
@@ -1054,7 +1053,7 @@ paths:
         default: {$ref: "#/components/responses/ChangeFailed"}
   /api/placement/resume:
     post:
-      summary: End the planner's pause
+      summary: Resume the planner
       operationId: resumePlacement
       tags: [Cluster]
       parameters:
@@ -1090,7 +1089,7 @@ paths:
         default: {$ref: "#/components/responses/ChangeFailed"}
   /api/quotas:
     get:
-      summary: The quotas, each with its use and what it has refused or evicted
+      summary: List the quotas with their usage, rejected writes and evicted keys
       operationId: getQuotas
       tags: [Cluster]
       responses:
@@ -1098,7 +1097,7 @@ paths:
         default: {$ref: "#/components/responses/NoLeader"}
     put:
       summary: Add a quota, or change the one with this prefix
-      description: With `evict` or `evictVolatile`, keys beyond the limit are deleted at once, and nobody is asked.
+      description: With `evict` or `evictVolatile`, keys beyond the limit are evicted immediately, without confirmation.
       operationId: setQuota
       tags: [Cluster]
       parameters:
@@ -1114,8 +1113,8 @@ paths:
               required: [bytes]
               properties:
                 bytes: {type: integer, format: int64, minimum: 1, description: The limit for all groups together.}
-                evict: {type: boolean, default: false, description: "Deletes the keys that were unused for longest, instead of refusing writes."}
-                evictVolatile: {type: boolean, default: false, description: "Like `evict`, but deletes only keys that have a TTL. Not together with `evict`."}
+                evict: {type: boolean, default: false, description: Evicts the least recently used keys instead of refusing writes.}
+                evictVolatile: {type: boolean, default: false, description: "Like `evict`, but evicts only keys that have a TTL. Cannot be combined with `evict`."}
       responses:
         "200": {$ref: "#/components/responses/Quotas"}
         "400": {$ref: "#/components/responses/BadRequest"}
@@ -1135,15 +1134,15 @@ paths:
         default: {$ref: "#/components/responses/ChangeFailed"}
   /api/limits:
     get:
-      summary: How large a value may be
+      summary: Get the maximum value size
       operationId: getLimits
       tags: [Cluster]
       responses:
         "200": {$ref: "#/components/responses/Limits"}
         default: {$ref: "#/components/responses/NoLeader"}
     put:
-      summary: Raise the limit of a value
-      description: The answer comes once the order is stored. The limit holds when `valueBytes` shows it, and cannot fall again.
+      summary: Raise the maximum value size
+      description: Returns once the change is stored. The limit is in effect when `valueBytes` shows it, and cannot be lowered again.
       operationId: raiseLimits
       tags: [Cluster]
       parameters:
@@ -1165,11 +1164,11 @@ paths:
         default: {$ref: "#/components/responses/ChangeFailed"}
   /api/access:
     get:
-      summary: Users and roles
+      summary: List users and roles
       operationId: getAccess
       responses:
         "200":
-          description: All of them, without their tokens.
+          description: All users and roles, without tokens.
           content:
             application/json:
               schema:
@@ -1185,9 +1184,9 @@ paths:
                       properties:
                         name: {type: string}
                         roles: {type: array, items: {type: string}}
-                        tokens: {type: integer, description: How many the user has.}
-                        password: {type: boolean, description: Whether the user has one.}
-                        operationsPerSecond: {type: integer, description: 0 = no limit.}
+                        tokens: {type: integer, description: The number of tokens that the user has.}
+                        password: {type: boolean, description: Whether the user has a password.}
+                        operationsPerSecond: {type: integer, description: "The rate limit, or 0 if there is none."}
                   roles:
                     type: array
                     items:
@@ -1202,7 +1201,7 @@ paths:
     post:
       summary: Change users and roles
       operationId: changeAccess
-      description: What `flotilla access` does. A new token is in the answer, and nowhere else.
+      description: The equivalent of `flotilla access`. A new token appears only in this response.
       requestBody:
         required: true
         content:
@@ -1217,11 +1216,11 @@ paths:
                   enum: [enable, disable, add-user, remove-user, add-token, end-old-tokens, grant-role, revoke-role, grant, remove-role, test, deny-mass-deletion, allow-mass-deletion]
                 user: {type: string}
                 role: {type: string}
-                read: {type: string, description: "With `grant`: opens all keys that begin like this."}
-                write: {type: string, description: The same for writing.}
+                read: {type: string, description: "With `grant`: allows reading keys with this prefix."}
+                write: {type: string, description: "With `grant`: allows writing keys with this prefix."}
                 level: {type: string, enum: [observe, operate, admin]}
                 operations-per-second: {type: string, pattern: "^[0-9]+$"}
-                key: {type: string, description: "With `test`: what may the user do with this key?"}
+                key: {type: string, description: "With `test`: the key for which to check the user's permissions."}
       responses:
         "200":
           description: Done.
@@ -1235,11 +1234,11 @@ paths:
         default: {description: Not changed., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
   /api/log-in:
     get:
-      summary: Who is logged in
+      summary: Get the logged-in user
       operationId: getLogIn
       responses:
         "200":
-          description: The user and its rights.
+          description: The user and its permissions.
           content:
             application/json:
               schema:
@@ -1251,7 +1250,7 @@ paths:
                   readable: {type: array, items: {$ref: "#/components/schemas/KeyRange"}}
                   writable: {type: array, items: {$ref: "#/components/schemas/KeyRange"}}
     post:
-      summary: Log in the dashboard
+      summary: Log in to the dashboard
       operationId: logIn
       description: Puts the token into a cookie.
       requestBody:
@@ -1263,45 +1262,46 @@ paths:
         "401": {description: Unknown token., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
         default: {description: Not logged in., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
     delete:
-      summary: Log out the dashboard
+      summary: Log out of the dashboard
       operationId: logOut
       responses:
         "204": {description: Logged out.}
   /api/sizes:
     get:
-      summary: Counts keys and bytes by folder
+      summary: Count keys and bytes by key prefix
       operationId: countSizes
       tags: [Keys]
       description: |
-        It reads every key with the prefix that the caller may read, as background work, until it is done or the caller
-        disconnects. A key that exists throughout is counted once, but the sums are not a snapshot. Bytes are those of names,
-        values and a collection's parts, in one replica and before compression. The timeout applies to each step.
+        Scans every key with the prefix that the caller may read, as background work, until it is done or the caller
+        disconnects. A key that exists throughout is counted once, but the totals are not a snapshot. Sizes include key
+        names, values and a collection's internal records, for one replica and before compression. The timeout applies
+        to each step.
       parameters:
         - {name: prefix, in: query, schema: {type: string}}
         - {name: start, in: query, description: The first key., schema: {type: string}}
-        - {name: end, in: query, description: The first key that is not counted any more., schema: {type: string}}
-        - {name: depth, in: query, description: "A folder ends at this `/` or `:` after the prefix, or at a key's last one if it has fewer.", schema: {type: integer, minimum: 1, maximum: 16, default: 1}}
-        - {name: limit, in: query, description: How many of the largest folders to name., schema: {type: integer, minimum: 1, maximum: 1000, default: 20}}
-        - {name: largest, in: query, description: How many of the largest keys to name., schema: {type: integer, minimum: 0, maximum: 100, default: 10}}
-        - {name: progress, in: query, description: "Answers with one document a line. Lines with `progress`, from 0 to 1, and the sums so far come while it counts. The last line is the result, or has an `error` with `status`, `code` and `detail`.", schema: {type: boolean, default: false}}
+        - {name: end, in: query, description: "The end of the range, exclusive.", schema: {type: string}}
+        - {name: depth, in: query, description: "Groups keys by this many segments after the prefix, or by all of a key's segments if it has fewer. A segment ends with `/` or `:`.", schema: {type: integer, minimum: 1, maximum: 16, default: 1}}
+        - {name: limit, in: query, description: How many of the largest prefixes to list., schema: {type: integer, minimum: 1, maximum: 1000, default: 20}}
+        - {name: largest, in: query, description: How many of the largest keys to list., schema: {type: integer, minimum: 0, maximum: 100, default: 10}}
+        - {name: progress, in: query, description: "Streams one document per line. Lines with `progress`, from 0 to 1, and the running totals are sent during the scan. The last line is the result, or has an `error` with `status`, `code` and `detail`.", schema: {type: boolean, default: false}}
         - {$ref: "#/components/parameters/Timeout"}
       responses:
         "200":
-          description: The sums.
+          description: The totals.
           content:
             application/json:
               schema:
                 title: Sizes
                 type: object
                 properties:
-                  prefix: {type: string, description: "A name that is not UTF-8 text comes as `prefixBase64` or `keyBase64` instead, here and below."}
+                  prefix: {type: string, description: "A name that is not UTF-8 text is returned as `prefixBase64` or `keyBase64` instead, here and below."}
                   keys: {type: integer, format: int64}
                   bytes: {type: integer, format: int64}
                   keysWithTtl: {type: integer, format: int64}
                   restricted: {type: boolean, description: "Whether the caller may read only a part of the prefix, which is all that was counted."}
                   folders:
                     type: array
-                    description: The largest first.
+                    description: The key prefixes, largest first.
                     items:
                       title: FolderSize
                       type: object
@@ -1310,7 +1310,7 @@ paths:
                         keys: {type: integer, format: int64}
                         bytes: {type: integer, format: int64}
                         keysWithTtl: {type: integer, format: int64}
-                        exact: {type: boolean, description: "False if there were too many folders to count each, so that these sums are lower bounds."}
+                        exact: {type: boolean, description: "False if there were too many prefixes to count each, so that these totals are lower bounds."}
                   otherFolders: {$ref: "#/components/schemas/KeySum"}
                   direct: {$ref: "#/components/schemas/KeySum"}
                   largest:
@@ -1320,7 +1320,7 @@ paths:
                       type: object
                       properties:
                         key: {type: string}
-                        type: {type: string, description: As Redis's TYPE answers it.}
+                        type: {type: string, description: "The type, as Redis's TYPE returns it."}
                         bytes: {type: integer, format: int64}
         "400": {$ref: "#/components/responses/BadRequest"}
         "413": {$ref: "#/components/responses/TooLarge"}
@@ -1330,14 +1330,14 @@ paths:
         default: {$ref: "#/components/responses/Internal"}
   /api/elements:
     get:
-      summary: Elements of a Redis collection
+      summary: List the elements of a Redis collection
       operationId: listElements
       tags: [Dashboard]
       description: |
-        Programs read collections through the Redis port. This route gives the dashboard a page of one. A sorted set is in
-        the order of its scores. Ranks shift when the collection changes.
+        Programs read collections through the Redis port. This route gives the dashboard one page of a collection. A
+        sorted set is ordered by score. Ranks shift when the collection changes.
       parameters:
-        - {name: key, in: query, required: true, description: "As in `redis/0/jobs`.", schema: {type: string}}
+        - {name: key, in: query, required: true, description: "The key, as in `redis/0/jobs`.", schema: {type: string}}
         - {name: offset, in: query, description: The rank of the first element., schema: {type: integer, format: int64, minimum: 0, default: 0}}
         - {$ref: "#/components/parameters/PageLimit"}
       responses:
@@ -1349,8 +1349,8 @@ paths:
                 title: ElementPage
                 type: object
                 properties:
-                  type: {type: string, description: As Redis's TYPE answers it.}
-                  size: {type: integer, format: int64, description: The number of all elements. A string is one.}
+                  type: {type: string, description: "The type, as Redis's TYPE returns it."}
+                  size: {type: integer, format: int64, description: The total number of elements; 1 for a string.}
                   elements: {type: array, items: {$ref: "#/components/schemas/Element"}}
         "400": {$ref: "#/components/responses/BadRequest"}
         "404": {$ref: "#/components/responses/NotFound"}
@@ -1361,19 +1361,19 @@ paths:
         default: {$ref: "#/components/responses/Internal"}
   /api/keyspace/keys:
     get:
-      summary: Keys of an etcd keyspace
+      summary: List the keys of an etcd keyspace
       operationId: listKeyspaceKeys
       tags: [Dashboard]
       description: |
         Programs read these keys through etcd's API. This route gives the dashboard an overview.
       parameters:
         - {$ref: "#/components/parameters/Keyspace"}
-        - {name: prefix, in: query, description: "Only keys that begin with it. The caller must be allowed to read them all.", schema: {type: string}}
+        - {name: prefix, in: query, description: Includes only keys with this prefix. The caller must be allowed to read them all., schema: {type: string}}
         - {$ref: "#/components/parameters/PageLimit"}
         - {$ref: "#/components/parameters/PageCursor"}
       responses:
         "200":
-          description: One page. It may be short or empty although more follows.
+          description: One page. It may be short or empty even if more pages follow.
           content:
             application/json:
               schema:
@@ -1391,17 +1391,17 @@ paths:
                       properties:
                         keyBase64: {type: string}
                         valueBase64: {type: string, description: The first 256 bytes.}
-                        size: {type: integer, description: Bytes of the whole value.}
-                        revision: {type: integer, format: int64, description: Of the last write.}
+                        size: {type: integer, description: The size of the whole value in bytes.}
+                        revision: {type: integer, format: int64, description: The revision of the last write.}
                         version: {type: integer, format: int64, description: Writes since the key was created.}
-                        lease: {type: string, nullable: true, description: In hexadecimal.}
+                        lease: {type: string, nullable: true, description: "The lease id, in hexadecimal."}
         "400": {$ref: "#/components/responses/BadRequest"}
         "404": {$ref: "#/components/responses/NoSuchName"}
         "503": {$ref: "#/components/responses/NoLeader"}
         default: {$ref: "#/components/responses/Internal"}
   /api/keyspace/leases:
     get:
-      summary: Leases of an etcd keyspace
+      summary: List the leases of an etcd keyspace
       operationId: listKeyspaceLeases
       tags: [Dashboard]
       description: |
@@ -1412,7 +1412,7 @@ paths:
         - {$ref: "#/components/parameters/PageCursor"}
       responses:
         "200":
-          description: One page. It may be short or empty although more follows.
+          description: One page. It may be short or empty even if more pages follow.
           content:
             application/json:
               schema:
@@ -1428,11 +1428,11 @@ paths:
                       title: KeyspaceLease
                       type: object
                       properties:
-                        id: {type: string, description: In hexadecimal.}
+                        id: {type: string, description: "The lease id, in hexadecimal."}
                         owner: {type: string, nullable: true}
                         grantedSeconds: {type: integer, format: int64}
                         remainingSeconds: {type: integer, format: int64}
-                        keysBase64: {type: array, items: {type: string}, description: Up to five of its keys that the caller may read.}
+                        keysBase64: {type: array, items: {type: string}, description: Up to five of the lease's keys that the caller may read.}
                         moreKeys: {type: boolean}
         "400": {$ref: "#/components/responses/BadRequest"}
         "404": {$ref: "#/components/responses/NoSuchName"}
@@ -1440,19 +1440,19 @@ paths:
         default: {$ref: "#/components/responses/Internal"}
   /api/keyspace/locks:
     get:
-      summary: Locks and elections of an etcd keyspace
+      summary: List the locks and elections of an etcd keyspace
       operationId: listKeyspaceLocks
       tags: [Dashboard]
       description: |
         Locks are found by their keys, and one page searches at most 10,000 keys.
       parameters:
         - {$ref: "#/components/parameters/Keyspace"}
-        - {name: prefix, in: query, description: "Only keys that begin with it. The caller must be allowed to read them all.", schema: {type: string}}
+        - {name: prefix, in: query, description: Includes only keys with this prefix. The caller must be allowed to read them all., schema: {type: string}}
         - {$ref: "#/components/parameters/PageLimit"}
         - {$ref: "#/components/parameters/PageCursor"}
       responses:
         "200":
-          description: One page. It may be short or empty although more follows.
+          description: One page. It may be short or empty even if more pages follow.
           content:
             application/json:
               schema:
@@ -1469,7 +1469,7 @@ paths:
                       type: object
                       properties:
                         nameBase64: {type: string}
-                        lease: {type: string, description: "The holder's, in hexadecimal."}
+                        lease: {type: string, description: "The holder's lease id, in hexadecimal."}
                         token: {type: integer, format: int64, description: The holder's fencing token.}
                         waiters: {type: integer}
         "400": {$ref: "#/components/responses/BadRequest"}
@@ -1478,30 +1478,31 @@ paths:
         default: {$ref: "#/components/responses/Internal"}
   /api/top:
     get:
-      summary: The busiest keys, commands, scripts and users
+      summary: List the busiest keys, commands, scripts and users
       operationId: getTop
       tags: [Cluster]
       description: |
-        It covers the last ten seconds of all balancers and protocols. A key is named only to a caller that may read it.
+        Covers the last ten seconds of all balancers and protocols. A key's name is shown only to a caller that may read
+        the key.
       parameters:
-        - {name: limit, in: query, description: Rows of each list., schema: {type: integer, minimum: 1, maximum: 50, default: 10}}
+        - {name: limit, in: query, description: Rows per list., schema: {type: integer, minimum: 1, maximum: 50, default: 10}}
       responses:
-        "200": {description: The load., content: {application/json: {schema: {$ref: "#/components/schemas/TopReport"}}}}
+        "200": {description: The load report., content: {application/json: {schema: {$ref: "#/components/schemas/TopReport"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
   /api/slow:
     get:
-      summary: The newest slow operations, and where their time went
+      summary: List the newest slow operations, with a latency breakdown
       operationId: getSlow
       tags: [Cluster]
       description: |
-        It covers all balancers and protocols. A key is named only to a caller that may read it.
+        Covers all balancers and protocols. A key's name is shown only to a caller that may read the key.
       parameters:
         - {name: limit, in: query, description: Entries to list., schema: {type: integer, minimum: 1, maximum: 1024, default: 1024}}
       responses:
         "200": {$ref: "#/components/responses/Slow"}
         "400": {$ref: "#/components/responses/BadRequest"}
     post:
-      summary: Change what the slow logs of all balancers keep
+      summary: Change the slow log settings of all balancers
       operationId: setSlow
       tags: [Cluster]
       requestBody:
@@ -1519,7 +1520,7 @@ paths:
         "400": {$ref: "#/components/responses/BadRequest"}
         default: {$ref: "#/components/responses/ChangeFailed"}
     delete:
-      summary: Empty the slow logs of all balancers
+      summary: Clear the slow logs of all balancers
       operationId: resetSlow
       tags: [Cluster]
       responses:
@@ -1528,18 +1529,19 @@ paths:
         default: {$ref: "#/components/responses/ChangeFailed"}
   /api/events:
     get:
-      summary: Status and events of the cluster, as server-sent events
+      summary: Stream the cluster's status and events as server-sent events
       operationId: streamEvents
       tags: [Cluster]
       description: |
-        `past` comes first: the last half an hour. `cluster` is the status of the whole cluster, once a second. `feed` is
-        one event, with an id to continue from (Last-Event-ID). The stream is for the dashboard and may change with it.
+        `past` comes first, and covers the last half hour. `cluster` is the status of the whole cluster, once per
+        second. `feed` is one event, with an id to resume from (Last-Event-ID). The stream is for the dashboard and may
+        change with it.
       responses:
         "200": {description: The stream., content: {text/event-stream: {schema: {type: string}}}}
         "503": {$ref: "#/components/responses/NoLeader"}
   /:
     get:
-      summary: The dashboard
+      summary: Get the dashboard
       operationId: getDashboard
       tags: [Dashboard]
       responses:
@@ -1547,7 +1549,7 @@ paths:
         "304": {description: Nothing changed.}
   /ui/{asset}:
     get:
-      summary: Pages and files of the dashboard
+      summary: Get a page or file of the dashboard
       operationId: getDashboardFile
       tags: [Dashboard]
       parameters: [{name: asset, in: path, required: true, schema: {type: string}}]
@@ -1557,7 +1559,7 @@ paths:
         "404": {description: There is no such file., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
   /ui/vendor/{asset}:
     get:
-      summary: Third-party files of the dashboard
+      summary: Get a third-party file of the dashboard
       operationId: getVendorFile
       tags: [Dashboard]
       parameters: [{name: asset, in: path, required: true, schema: {type: string}}]
@@ -1567,14 +1569,14 @@ paths:
         "404": {description: There is no such file., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
   /metrics:
     get:
-      summary: Metrics in Prometheus' text format
+      summary: Get metrics in Prometheus' text format
       operationId: getMetrics
       tags: [Cluster]
       responses:
         "200": {description: The metrics., content: {text/plain: {schema: {type: string}}}}
   /openapi.yaml:
     get:
-      summary: This document
+      summary: Get this document
       operationId: getOpenApi
       tags: [Cluster]
       responses:
@@ -1586,30 +1588,31 @@ components:
     Name: {name: name, in: path, required: true, schema: {type: string}}
     Keyspace: {name: group, in: query, description: "A group of the kind `mvcc`, other than `meta`. Default: the first.", schema: {type: string}}
     PageLimit: {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 100, default: 25}}
-    PageCursor: {name: cursor, in: query, description: From the previous page., schema: {type: string}}
-    DryRun: {name: dry-run, in: query, description: "Only says what would move, or why the change would be refused.", schema: {type: boolean, default: false}}
-    Force: {name: force, in: query, description: "Moves slots although Java clients of 0.1 are connected, which then stop working.", schema: {type: boolean, default: false}}
+    PageCursor: {name: cursor, in: query, description: The cursor from the previous page., schema: {type: string}}
+    DryRun: {name: dry-run, in: query, description: "Only reports what would move, or why the change would be refused.", schema: {type: boolean, default: false}}
+    Force: {name: force, in: query, description: "Moves slots even if Java clients of release 0.1 are connected, which then stop working.", schema: {type: boolean, default: false}}
     ClientId:
       name: X-Client-Id
       in: header
       description: |
         The caller's name, the same in all its requests; up to 256 characters. Requires X-Request-Seq. It is a secret:
-        who knows it can use up its numbers. Use a random one, such as a UUID; only a hash of it is stored.
+        anyone who knows it can use up its sequence numbers. Use a random value, such as a UUID; only a hash of it is
+        stored.
       schema: {type: string, maxLength: 256}
     RequestSeq:
       name: X-Request-Seq
       in: header
       description: |
-        A new number from 1 for each command, also after a restart of the caller; retries repeat it. Another command
-        with an old number is refused. Requires X-Client-Id.
+        A new sequence number for each command, starting at 1 and never reused, even after a restart of the caller;
+        retries repeat it. Another command with an old number is refused. Requires X-Client-Id.
       schema: {type: integer, format: int64, minimum: 1}
     AckedBelow:
       name: X-Acked-Below
       in: header
       description: |
-        The caller has the answers to all its commands below this number and will not retry them, so they can be
-        deleted. Without it the newest 1,024 answers for each slot are kept for an hour after the last command. A retry
-        of an older command gets SESSION_EXPIRED.
+        The caller has received the responses to all its commands below this number and will not retry them, so the
+        stored responses can be deleted. Without this header, the newest 1,024 responses per slot are kept for an hour
+        after the last command. A retry of an older command gets SESSION_EXPIRED.
       schema: {type: integer, format: int64, minimum: 0, default: 0}
     Timeout:
       name: X-Timeout
@@ -1631,40 +1634,40 @@ components:
     BadRequest:
       description: The request is invalid; `detail` says why.
       content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}
-    Forbidden: {description: The request came from a page of another site., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
+    Forbidden: {description: The request is a cross-site request., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
     NotFound: {description: The key is absent., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
     SessionExpired: {description: The retry came too late to tell whether the command took effect., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
     PreconditionFailed: {description: If-Match or If-None-Match did not hold; no effect., headers: {X-Flotilla-Expires-In: *timeLeft}, content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
-    NotANumber: {description: "The value is not a whole number of 64 bits; WRONG_TYPE, as for GET; or SESSION_EXPIRED, as for PUT.", content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
-    WrongType: {description: "WRONG_TYPE: the key holds a Redis collection, whose type `detail` names.", headers: {X-Flotilla-Expires-In: *timeLeft}, content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
-    WrongTypeOrExpired: {description: "WRONG_TYPE, if the value of a Redis collection is asked for; or SESSION_EXPIRED, as for PUT.", content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
+    NotANumber: {description: "The value is not a 64-bit integer; WRONG_TYPE, as for GET; or SESSION_EXPIRED, as for PUT.", content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
+    WrongType: {description: "WRONG_TYPE: the key holds a Redis collection; `detail` gives its type.", headers: {X-Flotilla-Expires-In: *timeLeft}, content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
+    WrongTypeOrExpired: {description: "WRONG_TYPE, if the value of a Redis collection is requested; or SESSION_EXPIRED, as for PUT.", content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
     OutOfBounds: {description: The sum would be outside its bounds; no effect., headers: {X-Flotilla-Expires-In: *timeLeft}, content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
     TooLarge: {description: Key or body is larger than allowed., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
     UnsupportedMediaType: {description: The body is not application/json., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
     Overloaded: {description: Too many requests in flight; Retry-After says when to try again., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
-    NoLeader: {description: The group cannot serve now; Retry-After says when to try again., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
-    Timeout: {description: No answer in time., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
-    Overview: {description: The cluster as `meta` records it., content: {application/json: {schema: {$ref: "#/components/schemas/Overview"}}}}
+    NoLeader: {description: The group is unavailable; Retry-After says when to try again., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
+    Timeout: {description: The request timed out., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
+    Overview: {description: The cluster as the metadata group records it., content: {application/json: {schema: {$ref: "#/components/schemas/Overview"}}}}
     Changed:
-      description: The wanted state is stored, or would be. `progress` of GET /api/groups says when it is reached.
+      description: The desired state is stored, or would be in a dry run. `progress` of GET /api/groups says when it is reached.
       content: {application/json: {schema: {$ref: "#/components/schemas/ChangeResult"}}}
     Placement:
-      description: The plan after the change, or as it would be.
+      description: The plan after the change; a preview in a dry run.
       content: {application/json: {schema: {$ref: "#/components/schemas/PlacementReport"}}}
     Slow:
-      description: The slow log. The answer to a change lists no entries.
+      description: The slow log. The response to a change lists no entries.
       content: {application/json: {schema: {$ref: "#/components/schemas/SlowReport"}}}
     Quotas:
-      description: The quotas after the change, or as they would be.
+      description: The quotas after the change; a preview in a dry run.
       content: {application/json: {schema: {$ref: "#/components/schemas/QuotaReport"}}}
     Limits:
-      description: The limits, with the order that was given or would be.
+      description: The limits, including the requested change; a preview in a dry run.
       content: {application/json: {schema: {$ref: "#/components/schemas/LimitsReport"}}}
     QuotaFull: {description: The write would add bytes under a full quota; no effect., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
     NoSuchName: {description: There is no group or node of this name., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
     ChangeRefused: {description: The change could not finish; `detail` says why. Nothing was changed., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
-    ChangeFailed: {description: "Not confirmed; `outcome` says whether it may be stored. Every change may be repeated.", content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
-    Internal: {description: An error of the balancer or the group., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
+    ChangeFailed: {description: Not confirmed; `outcome` says whether the change may have been stored. Every change is safe to retry., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
+    Internal: {description: An internal error in the balancer or the group., content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
   schemas:
     Consistency: {type: string, enum: [linearizable, lease, stale], default: linearizable}
     Included: {type: string, enum: [value]}
@@ -1673,10 +1676,10 @@ components:
       type: object
       properties:
         startBase64: {type: string, description: The first key.}
-        endBase64: {type: string, nullable: true, description: The first key beyond the range. Null if it has no end.}
+        endBase64: {type: string, nullable: true, description: "The end of the range, exclusive. Null if the range is unbounded."}
     KeySum:
       type: object
-      description: "`direct` has the keys that lie in no folder, and `otherFolders` all that no named folder counts."
+      description: "`direct` counts the keys with no further separator, and `otherFolders` the keys that no listed prefix counts."
       properties:
         keys: {type: integer, format: int64}
         bytes: {type: integer, format: int64}
@@ -1686,10 +1689,10 @@ components:
       properties:
         value: {$ref: "#/components/schemas/Excerpt"}
         name: {$ref: "#/components/schemas/Excerpt"}
-        score: {type: string, description: Of a sorted set's member.}
-        id: {type: string, description: Of a stream's entry.}
-        fieldCount: {type: integer, description: Of a stream's entry.}
-        fields: {type: array, items: {$ref: "#/components/schemas/EntryField"}, description: "The entry's first 20."}
+        score: {type: string, description: Only for a member of a sorted set.}
+        id: {type: string, description: Only for a stream entry.}
+        fieldCount: {type: integer, description: Only for a stream entry.}
+        fields: {type: array, items: {$ref: "#/components/schemas/EntryField"}, description: The entry's first 20 fields.}
     EntryField:
       type: object
       properties:
@@ -1699,7 +1702,7 @@ components:
       type: object
       properties:
         base64: {type: string, description: "The first 1,024 bytes."}
-        size: {type: integer, description: All bytes.}
+        size: {type: integer, description: The full size in bytes.}
     FormAnswer:
       type: object
       required: [response, error_code]
@@ -1740,7 +1743,7 @@ components:
       properties:
         summary: {type: string}
         dryRun: {type: boolean}
-        changed: {type: boolean, description: "False for a dry run, and when the change was wanted already."}
+        changed: {type: boolean, description: "False for a dry run, and when the change was already requested."}
         slots: {type: integer, description: Slots that have to move.}
         bytes: {type: integer, format: int64, description: An estimate.}
         seconds: {type: integer, format: int64, description: "0, because no rate is known yet. See `secondsLeft` of the progress."}
@@ -1748,26 +1751,26 @@ components:
     LoadSources:
       type: object
       properties:
-        balancers: {type: array, items: {type: string}, description: Those that are counted; the first has answered.}
-        missing: {type: array, items: {type: string}, description: Those that have gone silent in the last ten minutes.}
-        warning: {type: string, description: What the report lacks; empty if nothing is known to be lacking.}
+        balancers: {type: array, items: {type: string}, description: The balancers that the report covers; the first one served this request.}
+        missing: {type: array, items: {type: string}, description: The balancers that have become unresponsive in the last ten minutes.}
+        warning: {type: string, description: Describes what is missing from the report; empty if nothing is known to be missing.}
     ShownKey:
       type: object
       properties:
         key: {type: string, nullable: true, description: "Null if it is not UTF-8, or the caller may not read it."}
         keyBase64: {type: string, nullable: true, description: Null if the caller may not read it.}
-        cut: {type: boolean, description: Whether this is only the beginning of a name of more than 512 bytes.}
+        cut: {type: boolean, description: Whether the name was truncated because it exceeds 512 bytes.}
         group: {type: string, nullable: true}
         slot: {type: integer, nullable: true}
     LoadRates:
       type: object
       properties:
-        calls: {type: number, description: "Per second, like all but the mean."}
-        writes: {type: number, description: Of the calls.}
+        calls: {type: number, description: Calls per second. All other figures except the mean are also per second.}
+        writes: {type: number, description: Calls that are writes.}
         failed: {type: number, description: Calls that the cluster could not serve.}
         rejected: {type: number, description: "Calls that were invalid, not allowed or beyond a limit."}
         bytes: {type: integer, format: int64, description: "The size of requests and responses, plus the data that scripts read."}
-        millis: {type: number, description: The time of all calls together.}
+        millis: {type: number, description: The total duration of all calls.}
         meanMicros: {type: integer, format: int64}
     NamedLoad:
       type: object
@@ -1782,16 +1785,16 @@ components:
     TopReport:
       type: object
       properties:
-        findings: {type: array, items: {type: string}, description: "What stands out, each in a sentence."}
+        findings: {type: array, items: {type: string}, description: "Notable findings, one sentence each."}
         total: {$ref: "#/components/schemas/LoadRates"}
-        directPerSecond: {type: number, description: Requests of clients that go straight to the nodes. No other figure has them.}
+        directPerSecond: {type: number, description: Requests from clients that connect directly to the nodes. No other figure includes them.}
         protocols: {type: array, items: {$ref: "#/components/schemas/NamedLoad"}}
         keysByCalls: {type: array, items: {$ref: "#/components/schemas/KeyLoad"}}
         keysByBytes: {type: array, items: {$ref: "#/components/schemas/KeyLoad"}}
         keysByTime: {type: array, items: {$ref: "#/components/schemas/KeyLoad"}}
-        commands: {type: array, items: {$ref: "#/components/schemas/NamedLoad"}, description: By calls.}
-        scripts: {type: array, items: {$ref: "#/components/schemas/NamedLoad"}, description: "By time. A script has its SHA-1, and a function its name."}
-        users: {type: array, items: {$ref: "#/components/schemas/NamedLoad"}, description: By calls.}
+        commands: {type: array, items: {$ref: "#/components/schemas/NamedLoad"}, description: Sorted by number of calls.}
+        scripts: {type: array, items: {$ref: "#/components/schemas/NamedLoad"}, description: "Sorted by time. A script is identified by its SHA-1, and a function by its name."}
+        users: {type: array, items: {$ref: "#/components/schemas/NamedLoad"}, description: Sorted by number of calls.}
         sources: {$ref: "#/components/schemas/LoadSources"}
     TimePart: {type: string, enum: [queued, reading, computing, lock, leader, move, committing]}
     SlowReport:
@@ -1799,17 +1802,17 @@ components:
       properties:
         slowerThanMicros: {type: integer, format: int64, description: Negative if the log is off.}
         maxEntries: {type: integer}
-        kept: {type: integer, description: How many entries there are.}
+        kept: {type: integer, description: The number of entries in the log.}
         causes:
           type: array
-          description: All kept entries by their largest part.
+          description: All entries, grouped by their largest latency component.
           items:
             title: SlowCause
             type: object
             properties:
               cause: {$ref: "#/components/schemas/TimePart"}
               entries: {type: integer}
-              micros: {type: integer, format: int64, description: Their whole time.}
+              micros: {type: integer, format: int64, description: The total duration of these entries.}
         entries:
           type: array
           description: The newest first.
@@ -1818,12 +1821,12 @@ components:
             type: object
             properties:
               id: {type: integer, format: int64}
-              atMillis: {type: integer, format: int64, description: When it ended.}
+              atMillis: {type: integer, format: int64, description: When the operation ended.}
               micros: {type: integer, format: int64}
               protocol: {type: string, enum: [http, etcd, redis]}
               command: {type: string}
               script: {type: string, nullable: true}
-              keys: {type: array, items: {$ref: "#/components/schemas/ShownKey"}, description: The first four.}
+              keys: {type: array, items: {$ref: "#/components/schemas/ShownKey"}, description: The first four keys.}
               keyCount: {type: integer}
               user: {type: string, nullable: true}
               connection: {type: string, description: The caller's address.}
@@ -1831,26 +1834,26 @@ components:
               balancer: {type: string}
               outcome: {type: string, enum: [ok, rejected, failed]}
               error: {type: string, nullable: true, description: The error's code.}
-              partMicros: {type: object, additionalProperties: {type: integer, format: int64}, description: The time of each part that took some.}
+              partMicros: {type: object, additionalProperties: {type: integer, format: int64}, description: The duration of each nonzero latency component.}
               cause: {$ref: "#/components/schemas/TimePart"}
-              restarts: {type: integer, description: How often it began again.}
-              explanation: {type: string, description: Names the largest part in a sentence.}
+              restarts: {type: integer, description: How often the operation was restarted.}
+              explanation: {type: string, description: A sentence that describes the largest latency component.}
         sources: {$ref: "#/components/schemas/LoadSources"}
     QuotaReport:
       type: object
       properties:
-        summary: {type: string, description: Of the change; empty when none was asked for.}
+        summary: {type: string, description: A summary of the change; empty if none was requested.}
         dryRun: {type: boolean}
-        changed: {type: boolean, description: "False for a dry run, and when it was so already."}
+        changed: {type: boolean, description: "False for a dry run, and when nothing needed to change."}
         quotas: {type: array, items: {$ref: "#/components/schemas/QuotaStatus"}}
     LimitsReport:
       type: object
       properties:
-        summary: {type: string, description: Of the change; empty when none was asked for.}
+        summary: {type: string, description: A summary of the change; empty if none was requested.}
         dryRun: {type: boolean}
-        changed: {type: boolean, description: "False for a dry run, and when it was so already."}
-        valueBytes: {type: integer, description: The limit of a value that every group has.}
-        wantedValueBytes: {type: integer, description: Higher than that while the groups are being raised.}
+        changed: {type: boolean, description: "False for a dry run, and when nothing needed to change."}
+        valueBytes: {type: integer, description: The maximum value size that all groups accept.}
+        wantedValueBytes: {type: integer, description: "The requested limit, which exceeds `valueBytes` until all groups have applied it."}
         fileValueBytes: {type: integer, nullable: true, description: "`limits.value-bytes` of this balancer, if it is set."}
     QuotaStatus:
       type: object
@@ -1858,28 +1861,28 @@ components:
         prefix: {type: string}
         limitBytes: {type: integer, format: int64}
         evicts: {type: boolean}
-        usedBytes: {type: integer, format: int64, description: "Of names, values and parts in one replica, before compression."}
+        usedBytes: {type: integer, format: int64, description: "The size of key names, values and collections' internal records, for one replica and before compression."}
         keys: {type: integer, format: int64}
         evictedKeys: {type: integer, format: int64}
         refusedWrites: {type: integer, format: int64}
-        full: {type: boolean, description: Whether it refuses writes that add bytes.}
-        counting: {type: boolean, description: "Some group has not counted all its keys yet, so the use is too low."}
-        silentGroups: {type: array, items: {type: string}, description: Groups whose part of the use is unknown or old.}
-        onlyVolatile: {type: boolean, description: Whether eviction spares the keys without a TTL.}
-        persistentBytes: {type: integer, format: int64, description: The bytes of those spared keys; 0 under any other policy.}
+        full: {type: boolean, description: Whether the quota refuses writes that add bytes.}
+        counting: {type: boolean, description: "Whether a group is still counting its keys, so that the reported usage is too low."}
+        silentGroups: {type: array, items: {type: string}, description: Groups whose usage is unknown or stale.}
+        onlyVolatile: {type: boolean, description: Whether eviction skips keys without a TTL.}
+        persistentBytes: {type: integer, format: int64, description: The size of the keys without a TTL if `onlyVolatile` is true; otherwise 0.}
         allowanceBytes: {type: integer, format: int64, description: "What the recount after an upgrade has added to `limitBytes`, until the quota is set again."}
     PlacementReport:
       type: object
       properties:
-        summary: {type: string, description: Of the change; empty when none was asked for.}
+        summary: {type: string, description: A summary of the change; empty if none was requested.}
         dryRun: {type: boolean}
-        changed: {type: boolean, description: "False for a dry run, and when the change was wanted already."}
+        changed: {type: boolean, description: "False for a dry run, and when the change was already requested."}
         paused: {type: boolean}
         settings: {type: object, additionalProperties: {type: string}}
         pinned: {type: array, items: {type: string}, description: Groups whose replicas move only for a repair or a drain.}
         steps:
           type: array
-          description: "Those that run, then the others by urgency; at most 1,000."
+          description: The running steps, then the others by urgency; at most 1,000.
           items:
             title: PlacementStep
             type: object
@@ -1887,18 +1890,18 @@ components:
               rule: {type: string, enum: [evacuate, prefer, repair, drain, spread, share, replicas, leaders]}
               state: {type: string, enum: [running, starting, waiting]}
               group: {type: string}
-              from: {type: string, nullable: true, description: A node; null for the rule share.}
-              to: {type: string, nullable: true, description: "A node; null for the rule share, and while none is chosen."}
-              action: {type: string, description: The step in words.}
-              reason: {type: string, description: Why it is wanted.}
-              waitsFor: {type: string, description: Why it may not start; empty unless it waits.}
-              seconds: {type: integer, format: int64, description: For which it has been running.}
-        moreSteps: {type: integer, description: How many were left out.}
+              from: {type: string, nullable: true, description: The source node; null for the rule `share`.}
+              to: {type: string, nullable: true, description: "The destination node; null for the rule `share`, and until one is chosen."}
+              action: {type: string, description: A description of the step.}
+              reason: {type: string, description: Why the step is needed.}
+              waitsFor: {type: string, description: Why the step cannot start; empty unless it is waiting.}
+              seconds: {type: integer, format: int64, description: How long the step has been running.}
+        moreSteps: {type: integer, description: The number of steps omitted.}
     Overview:
       type: object
       properties:
-        level: {type: integer, description: The cluster's level. Changes need 3.}
-        epoch: {type: integer, format: int64, description: Of the slot table; it rises with every move.}
+        level: {type: integer, description: The cluster's feature level. Changes need level 3.}
+        epoch: {type: integer, format: int64, description: "The version of the slot table, which increases with every slot migration."}
         groups:
           type: array
           items:
@@ -1911,7 +1914,7 @@ components:
               state: {type: string, enum: [founding, active, draining]}
               weight: {type: integer}
               slots: {type: integer}
-              wantedSlots: {type: integer, description: What it owns once all moves are done.}
+              wantedSlots: {type: integer, description: The number of slots that the group will own once all migrations finish.}
               keys: {type: integer, format: int64}
               bytes: {type: integer, format: int64}
               nodes: {type: array, items: {type: string}}
@@ -1929,44 +1932,44 @@ components:
               state: {type: string, enum: [active, paused, draining]}
               answers: {type: boolean}
               groups: {type: array, items: {type: string}}
-              leaders: {type: integer, description: How many groups it leads.}
+              leaders: {type: integer, description: The number of groups that the node leads.}
               diskFreeBytes: {type: integer, format: int64}
         progress: {$ref: "#/components/schemas/Progress"}
         sites: {$ref: "#/components/schemas/Sites"}
         roundTrips: {$ref: "#/components/schemas/RoundTrips"}
     RoundTrips:
       type: array
-      description: "One for each pair of zones between whose nodes heartbeats are answered."
+      description: One entry for each pair of zones whose nodes exchange heartbeats.
       items:
         title: RoundTrip
         type: object
         properties:
           from: {type: string, description: The first of the two zones by name.}
           to: {type: string}
-          millis: {type: number, description: The shortest of the last 30 seconds.}
+          millis: {type: number, description: The minimum round-trip time in the last 30 seconds.}
     Sites:
       type: array
-      description: "Those of the setting `sites` in its order, then other zones that have nodes. Empty without that setting."
+      description: The zones in the setting `sites`, in that order, then other zones that have nodes. Empty without that setting.
       items:
         title: Site
         type: object
         properties:
-          name: {type: string, description: Empty for the nodes that name no zone.}
-          listed: {type: boolean, description: Whether the setting has it. The planner puts no replica into others.}
+          name: {type: string, description: Empty for nodes without a zone.}
+          listed: {type: boolean, description: Whether the setting `sites` lists this zone. The planner places no replicas in unlisted zones.}
           nodes: {type: array, items: {type: string}}
-          answering: {type: integer, description: How many of its nodes answer.}
-          leaders: {type: integer, description: How many groups they lead.}
-          survivesLoss: {type: boolean, description: Whether every group has a majority of working voters outside it now.}
-          stoppedByLoss: {type: array, items: {type: string}, description: The groups that have not.}
-          majorityOf: {type: array, items: {type: string}, description: "The groups that have a majority of their voters in it, so that its loss may lose writes."}
+          answering: {type: integer, description: The number of responsive nodes in the site.}
+          leaders: {type: integer, description: The number of groups whose leader is in the site.}
+          survivesLoss: {type: boolean, description: Whether every group currently has a majority of working voters outside the site.}
+          stoppedByLoss: {type: array, items: {type: string}, description: The groups that would lose their quorum without the site.}
+          majorityOf: {type: array, items: {type: string}, description: "The groups that have a majority of their voters in the site, so that its loss may lose writes."}
     Progress:
       type: object
       properties:
-        done: {type: boolean, description: Whether the cluster is as it is wanted.}
+        done: {type: boolean, description: Whether the cluster has reached the desired state.}
         slotsTotal: {type: integer, description: Slots that had to move after the last change.}
         slotsLeft: {type: integer}
         bytesLeft: {type: integer, format: int64, description: An estimate.}
-        secondsLeft: {type: integer, format: int64, description: "At the recent rate; 0 until one is measured."}
+        secondsLeft: {type: integer, format: int64, description: Estimated from the recent rate; 0 until a rate is measured.}
         moves:
           type: array
           items:
@@ -1977,8 +1980,8 @@ components:
               target: {type: string}
               slots: {type: integer}
               phase: {type: string}
-              trouble: {type: string, description: "Why it waits, or why its last attempt failed; empty when neither."}
+              trouble: {type: string, description: "Why the migration is waiting, or why its last attempt failed; otherwise empty."}
               bytes: {type: integer, format: int64}
-              seconds: {type: integer, format: int64, description: "Since it began, failed attempts included."}
-        steps: {type: array, items: {type: string}, description: What runs or waits apart from moves of slots.}
+              seconds: {type: integer, format: int64, description: "The time since the migration began, including failed attempts."}
+        steps: {type: array, items: {type: string}, description: Running and waiting steps other than slot migrations.}
         longestPauseMicros: {type: integer, format: int64, description: The longest time that moving slots were frozen since the last change.}

@@ -95,7 +95,7 @@ record DashboardPages(ChromeDriver browser, String balancer) {
       link.click();
       new WebDriverWait(browser, TIMEOUT, Duration.ofMillis(50))
           .until(page ->
-              page.findElement(By.cssSelector("h2:target + p")).getText().startsWith("Sets a key"));
+              page.findElement(By.cssSelector("h2:target + p")).getText().startsWith("Set a key"));
       window().picture("8-api-route");
       Object brokenLinks =
           browser.executeScript(

@@ -206,7 +206,7 @@ final class DashboardTourIT {
   void onlyTheApiIsShownWithoutALogIn() throws IOException {
     window.resize(1_440, 900);
     browser.get(balancer + "/ui/api.html#get-v1kv");
-    soon(() -> assertThat(find("reference").getText()).startsWith("GET /v1/kv\nLists keys"));
+    soon(() -> assertThat(find("reference").getText()).startsWith("GET /v1/kv\nList keys"));
     soon(() -> assertThat(find("connection").getText()).isEqualTo("Limited access"));
     assertThat(find("log-in-dialog").isDisplayed()).isFalse();
     find("api-filter").sendKeys("post transaction");
