@@ -34,7 +34,7 @@ final class ClientMeters implements RouterEvents {
         timers.put(
             outcome,
             Timer.builder("flotilla.client.requests")
-                .description("Requests from call to answer, retries included.")
+                .description("Time from call to response, including retries.")
                 .tag("op", op.text())
                 .tag("outcome", outcome.text())
                 .register(registry));

@@ -40,7 +40,7 @@ final class LayoutMetrics {
             .description("A group's circuit breaker: 0 closed, 1 half open, 2 open.")
             .register(registry);
     Gauge.builder("flotilla_ring_epoch", () -> layout.slots().epoch())
-        .description("Version of the slot table; it rises with every move.")
+        .description("Version of the slot table, which increases with every slot migration.")
         .register(registry);
   }
 
@@ -98,7 +98,7 @@ final class LayoutMetrics {
     gauge(
         progress,
         "left_seconds",
-        "Estimate of the time until all has moved; NaN until a rate is measured.",
+        "Estimated time until all slot migrations finish; NaN until a rate is measured.",
         current ->
             current.secondsLeft() == 0 && (current.slotsLeft() > 0 || current.bytesLeft() > 0)
                 ? Double.NaN
@@ -106,7 +106,7 @@ final class LayoutMetrics {
     gauge(
         progress,
         "oldest_age_seconds",
-        "How long the oldest move has been running, failed attempts included.",
+        "How long the oldest slot migration has been running, including failed attempts.",
         current -> current.moves().stream().mapToLong(RunningMove::seconds).max().orElse(0));
     gauge(
         progress,

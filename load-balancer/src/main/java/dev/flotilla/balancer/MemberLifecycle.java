@@ -45,7 +45,7 @@ final class MemberLifecycle implements AutoCloseable {
     GaugeWithCallback.builder()
         .name("flotilla_balancer_member_up")
         .help(
-            "Whether a registered balancer holds its lease. One that was stopped on purpose is absent.")
+            "Whether a registered balancer holds its lease. Absent after a clean shutdown.")
         .labelNames("balancer")
         .callback(row ->
             membership.statuses().stream()

@@ -38,7 +38,7 @@ final class QuotaMetrics {
         "evicted_keys", "Keys that a quota has evicted, in all groups.", QuotaStatus::evictedKeys);
     metrics.counter(
         "refused_writes",
-        "Writes that a quota has refused, through any balancer or none.",
+        "Writes that a quota has refused, whether sent through any balancer or directly.",
         QuotaStatus::refusedWrites);
   }
 

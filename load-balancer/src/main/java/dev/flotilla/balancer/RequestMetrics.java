@@ -48,7 +48,7 @@ public final class RequestMetrics implements RouterEvents {
     durations =
         meterPerOp(op ->
             Timer.builder("flotilla_balancer_request_duration")
-                .description("From a request's arrival at routing to its answer, retries included.")
+                .description("Time from a request's arrival at the router to its response, including retries.")
                 .tag("op", op.text())
                 .serviceLevelObjectives(BUCKETS)
                 .register(registry));
@@ -60,7 +60,7 @@ public final class RequestMetrics implements RouterEvents {
                     OutcomeCode.values(), outcome -> transactions(registry, path, outcome)));
     attempts =
         Counter.builder("flotilla_balancer_transaction_attempts")
-            .description("Attempts of transactions to lock and commit; a conflict causes another.")
+            .description("Transaction attempts to lock and commit; a conflict causes a retry.")
             .register(registry);
     queued =
         Counter.builder("flotilla_balancer_transaction_waits")
@@ -70,7 +70,7 @@ public final class RequestMetrics implements RouterEvents {
 
   private static Counter transactions(MeterRegistry registry, TxnPath path, OutcomeCode outcome) {
     return Counter.builder("flotilla_balancer_transactions")
-        .description("Transactions answered, by how they were carried out.")
+        .description("Transactions completed, by execution path.")
         .tags("path", path.text(), "outcome", outcome.text())
         .register(registry);
   }
@@ -120,7 +120,7 @@ public final class RequestMetrics implements RouterEvents {
       retries =
           meterPerValue(
               RetryReason.values(),
-              reason -> counter("retries", "Requests sent again.", "reason", reason.text()));
+              reason -> counter("retries", "Requests retried.", "reason", reason.text()));
       failures = meterPerValue(FailureCode.values(), this::failures);
       cacheHits = counter("leader_cache_hits", "Requests whose group's leader was known.");
       cacheMisses =
@@ -129,11 +129,11 @@ public final class RequestMetrics implements RouterEvents {
     }
 
     private Counter requests(Op op, OutcomeCode outcome) {
-      return counter("requests", "Requests answered.", "op", op.text(), "outcome", outcome.text());
+      return counter("requests", "Requests completed.", "op", op.text(), "outcome", outcome.text());
     }
 
     private Counter failures(FailureCode code) {
-      String description = "Requests without an answer from the group's state machine.";
+      String description = "Requests that got no response from the group's state machine.";
       return counter("failures", description, "code", code.name().toLowerCase(Locale.ROOT));
     }
 

@@ -25,15 +25,15 @@ final class SiteMetrics {
     SiteMetrics metrics = new SiteMetrics(registry, sites);
     metrics.gauge(
         "survives_loss",
-        "Whether every group would go on without a site.",
+        "Whether every group would stay available if a site were lost.",
         site -> site.survivesLoss() ? 1 : 0);
     metrics.gauge(
         "majority_groups",
         "Groups that have a majority of their voters in a site, whose loss may then lose writes.",
         site -> site.majorityOf().size());
-    metrics.gauge("leaders", "Groups that are led from a site.", Site::leaders);
+    metrics.gauge("leaders", "Groups whose leader is in a site.", Site::leaders);
     metrics.gauge(
-        "listed", "Whether the setting sites has a zone of nodes.", site -> site.listed() ? 1 : 0);
+        "listed", "Whether a zone with nodes is listed in the setting sites.", site -> site.listed() ? 1 : 0);
   }
 
   static void registerRoundTrips(

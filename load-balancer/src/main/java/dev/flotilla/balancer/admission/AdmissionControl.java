@@ -103,7 +103,7 @@ public final class AdmissionControl {
         .description("Operations in flight.")
         .register(registry);
     Gauge.builder("flotilla_balancer_waiting", requests, RequestBudget::waiting)
-        .description("Calls that mostly wait: watches, lease renewals, waits for a lock.")
+        .description("Long-lived calls: watches, lease renewals and lock waits.")
         .register(registry);
     Gauge.builder("flotilla_balancer_memory_bytes", this, AdmissionControl::memoryBytes)
         .description("Memory of large requests and responses in flight, and of watches.")

@@ -107,7 +107,7 @@ public final class AuditTrail implements AutoCloseable {
     this.sink = sink;
     this.dropped =
         Counter.builder("flotilla_balancer_audit_dropped")
-            .description("Lines that the audit log had no room for.")
+            .description("Audit log lines dropped because the queue was full.")
             .register(registry);
     this.deletions =
         new DeletionLogLimiter(

@@ -29,12 +29,12 @@ public final class CacheMetrics implements CacheEvents {
         counter(
             registry,
             "flotilla_roll_calls",
-            "Times that a majority confirmed a group's leader to this balancer.");
+            "Quorum checks (roll calls) in which a majority confirmed a group's leader to this balancer.");
     reads =
         counter(
             registry,
             "flotilla_roll_call_reads",
-            "Reads that those roll calls confirmed. A pipeline is one read for each of its groups.");
+            "Reads confirmed by quorum checks (roll calls). A pipeline counts as one read per group.");
     hits = keyCounter(registry, "hit");
     fetched = keyCounter(registry, "fetched");
     forwarded = keyCounter(registry, "passed_on");
@@ -43,9 +43,9 @@ public final class CacheMetrics implements CacheEvents {
         counter(
             registry,
             "flotilla_cache_emptied",
-            "Times that a cache dropped all records of a group, as after an election or a move.");
+            "Times that a cache dropped all records of a group, as after an election or a slot migration.");
     Gauge.builder("flotilla_cache_bytes", bytes, LongAdder::sum)
-        .description("Heap that the cache of records has taken.")
+        .description("Heap used by the record cache.")
         .register(registry);
   }
 
@@ -53,7 +53,7 @@ public final class CacheMetrics implements CacheEvents {
     return counter(
         registry,
         "flotilla_cache_keys",
-        "Keys that were read from the cache (hit), fetched by a roll call, passed on to an ordinary read, or answered at once at the port for stale reads.",
+        "Keys that were read from the cache (hit), fetched by a quorum check (roll call), forwarded as an ordinary read, or served immediately at the port for stale reads.",
         "result",
         result);
   }

@@ -49,7 +49,7 @@ public final class LoadMetrics {
     metrics.registerGroups();
     metrics
         .counter(
-            "slow_operations", "Operations beyond the slow log's limit, by their largest part.")
+            "slow_operations", "Operations over the slow log's threshold, by their largest latency component.")
         .labelNames("cause")
         .callback(row ->
             Stream.of(LatencyPhase.values())
@@ -68,7 +68,7 @@ public final class LoadMetrics {
   }
 
   private void registerProtocols() {
-    counter("operations", "Operations as their callers sent them.")
+    counter("operations", "Operations, counted as clients sent them.")
         .labelNames("protocol", "kind", "outcome")
         .callback(row ->
             eachProtocol((protocol, counts) -> {
@@ -78,7 +78,7 @@ public final class LoadMetrics {
               }
             }))
         .register(registry);
-    counter("operation_bytes", "About the bytes of operations and their answers.")
+    counter("operation_bytes", "Approximate bytes of operations and their responses.")
         .labelNames("protocol", "direction")
         .callback(row ->
             eachProtocol((protocol, counts) -> {
@@ -93,7 +93,7 @@ public final class LoadMetrics {
     HistogramSnapshot.Builder histogram =
         HistogramSnapshot.builder()
             .name(PREFIX + "operation_duration_seconds")
-            .help("From an operation's arrival to its answer, without a blocking command's wait.");
+            .help("Time from an operation's arrival to its response, excluding a blocking command's wait.");
     double[] bounds =
         IntStream.range(0, LatencyBuckets.COUNT)
             .mapToDouble(LatencyBuckets::boundSeconds)
@@ -125,12 +125,12 @@ public final class LoadMetrics {
         .register(registry);
     registerHotSlotGauge(
         "hot_slot",
-        "The number of a group's hot slot; -1 without one.",
+        "The number of a group's hot slot; -1 if there is none.",
         HotSlotReport::getSlot,
         -1);
     registerHotSlotGauge(
         "hot_slot_ratio",
-        "Share of a group's operations that go to its hot slot; 0 without one.",
+        "Fraction of a group's operations that go to its hot slot; 0 if there is none.",
         HotSlotReport::getShare,
         0);
   }

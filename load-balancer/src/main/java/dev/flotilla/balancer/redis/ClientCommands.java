@@ -50,7 +50,7 @@ final class ClientCommands {
     local.add(
         "CLIENT|NO-TOUCH (ON | OFF)",
         3,
-        "Is refused while a quota evicts keys of the port, because each read then counts as a use.",
+        "Fails while a quota evicts Redis keys, because each read then counts as a use.",
         this::setNoTouch,
         DEFAULT_FLAGS);
   }
@@ -73,19 +73,19 @@ final class ClientCommands {
     local.add(
         "CLIENT|SETNAME connection-name",
         3,
-        "Names the connection.",
+        "Sets the connection's name.",
         ClientCommands::setName,
         DEFAULT_FLAGS);
     local.add(
         "CLIENT|SETINFO (LIB-NAME libname | LIB-VER libver)",
         4,
-        "Names the client's library or its version.",
+        "Sets the client library's name or version.",
         ClientCommands::setInfo,
         DEFAULT_FLAGS);
     local.add(
         "CLIENT|REPLY (ON | OFF | SKIP)",
         3,
-        "Turns the connection's replies on or off, or leaves out the next one.",
+        "Turns the connection's replies on or off, or skips the next one.",
         ClientCommands::setReplies,
         DEFAULT_FLAGS);
     local.add(
@@ -116,7 +116,7 @@ final class ClientCommands {
     local.addAsync(
         "CLIENT|UNBLOCK client-id [TIMEOUT | ERROR]",
         -3,
-        "Ends the wait of a blocked connection of this balancer.",
+        "Unblocks a blocked connection of this balancer.",
         this::unblock,
         ADMIN_FLAGS);
   }

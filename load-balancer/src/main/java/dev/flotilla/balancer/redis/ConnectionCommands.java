@@ -125,7 +125,7 @@ final class ConnectionCommands {
     local.add(
         "RESET",
         1,
-        "Makes the connection like new.",
+        "Resets the connection's state.",
         (client, _) -> reset(client),
         NOSCRIPT,
         LOADING,

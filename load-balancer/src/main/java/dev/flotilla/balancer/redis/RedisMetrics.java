@@ -108,17 +108,17 @@ final class RedisMetrics implements EngineEvents {
         .register(registry);
     durations =
         Timer.builder("flotilla_redis_command_duration")
-            .description("From taking a Redis command to its reply, unless the command may block.")
+            .description("Time from accepting a Redis command to its reply, excluding blocking commands.")
             .serviceLevelObjectives(BUCKETS)
             .register(registry);
     accepted = counter("accepted_connections", "Connections that the Redis port accepted.");
-    hits = counter("keyspace_hits", "Keys that reading Redis commands found.");
-    misses = counter("keyspace_misses", "Keys that reading Redis commands did not find.");
-    batches = counter("batches", "Batches of Redis commands that were answered.");
-    runs = counter("runs", "Runs of batches; one that finds an unread key is repeated.");
-    conflicts = counter("conflicts", "Batches that began again because a key had changed.");
-    yields = counter("yields", "Times that a batch waited for the claim of an older one.");
-    splits = counter("splits", "Batches that a group refused, and that were tried in pieces.");
+    hits = counter("keyspace_hits", "Keys that Redis read commands found.");
+    misses = counter("keyspace_misses", "Keys that Redis read commands did not find.");
+    batches = counter("batches", "Batches of Redis commands completed.");
+    runs = counter("runs", "Batch executions; a batch runs again if it needs a key that has not been fetched.");
+    conflicts = counter("conflicts", "Batches retried because a key had changed concurrently.");
+    yields = counter("yields", "Times that a batch waited for an older batch's key reservation.");
+    splits = counter("splits", "Batches that a group refused, and that were split and retried.");
     // Every series starts at 0, because PromQL's increase() would otherwise miss the first
     // rejection.
     for (RedisLimit limit : RedisLimit.values()) {
@@ -142,7 +142,7 @@ final class RedisMetrics implements EngineEvents {
   }
 
   private Outcomes outcomes(String family) {
-    String description = "Redis commands answered.";
+    String description = "Redis commands completed.";
     return new Outcomes(
         counter("commands", description, "family", family, "outcome", "ok"),
         counter("commands", description, "family", family, "outcome", "error"));

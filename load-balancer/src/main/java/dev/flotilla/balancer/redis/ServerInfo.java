@@ -124,7 +124,7 @@ final class ServerInfo {
     local.addAsync(
         "CONFIG|RESETSTAT",
         2,
-        "Starts the counts of this balancer's INFO and LATENCY anew. It needs the privilege `operate`.",
+        "Resets this balancer's INFO and LATENCY statistics. It needs the privilege `operate`.",
         (client, _) -> reset(client),
         ADMIN,
         NOSCRIPT,
@@ -161,7 +161,7 @@ final class ServerInfo {
     local.add(
         "LATENCY|HISTOGRAM [command [command ...]]",
         -2,
-        "Returns how long this balancer took to answer each command that cannot block.",
+        "Returns this balancer's latency histogram for each non-blocking command.",
         (_, args) -> histograms(args.subList(2, args.size())),
         ADMIN,
         NOSCRIPT,

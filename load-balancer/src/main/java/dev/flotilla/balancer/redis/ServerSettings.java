@@ -92,7 +92,7 @@ final class ServerSettings {
     local.addAsync(
         "CONFIG|SET parameter value [parameter value ...]",
         -4,
-        "Changes notify-keyspace-events, tracking-table-max-keys or the settings of the slow log. Others succeed only if they hold already.",
+        "Changes notify-keyspace-events, tracking-table-max-keys or the settings of the slow log. Other settings accept only their current value.",
         (client, args) -> set(client, args.subList(2, args.size())),
         ADMIN,
         NOSCRIPT,
@@ -101,7 +101,7 @@ final class ServerSettings {
     local.add(
         "ROLE",
         1,
-        "Says that this is a master without replicas, because every balancer takes writes.",
+        "Reports a master without replicas, because every balancer accepts writes.",
         (_, _) -> Reply.array(Reply.bulk("master"), Reply.ZERO, Reply.EMPTY_ARRAY),
         NOSCRIPT,
         LOADING,
@@ -114,7 +114,7 @@ final class ServerSettings {
             "LASTSAVE",
             1,
             KeyPositions.NONE,
-            "Returns the present time, because each answered write is on disk.",
+            "Returns the current time, because every acknowledged write is on disk.",
             (context, _) -> Reply.integer(context.now() / 1_000),
             LOADING,
             STALE,
@@ -123,7 +123,7 @@ final class ServerSettings {
     local.add(
         "WAITAOF numlocal numreplicas timeout",
         4,
-        "Returns at once 1 and the result of WAIT, because a majority has each answered write on disk.",
+        "Immediately returns 1 and the result of WAIT, because a majority has each acknowledged write on disk.",
         (_, args) -> waitAofReply(args),
         NOSCRIPT);
     local
@@ -132,7 +132,7 @@ final class ServerSettings {
             "WAIT numreplicas timeout",
             3,
             KeyPositions.NONE,
-            "Returns at once how many followers have each answered write, at least.",
+            "Immediately returns the minimum number of followers that have each acknowledged write.",
             (_, args) -> waitReply(args),
             CommandTrait.NO_CLUSTER);
   }

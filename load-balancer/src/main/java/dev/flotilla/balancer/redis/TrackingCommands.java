@@ -146,7 +146,7 @@ final class TrackingCommands {
     local.addAsync(
         "CLIENT|TRACKING (ON | OFF) [REDIRECT client-id] [PREFIX prefix [PREFIX prefix ...]] [BCAST] [OPTIN] [OPTOUT] [NOLOOP]",
         -3,
-        "Has the connection told when keys change that it has read, or that have a prefix.",
+        "Controls invalidation messages for keys that the connection has read, or that match a prefix.",
         this::tracking,
         DEFAULT_FLAGS);
     local.add(

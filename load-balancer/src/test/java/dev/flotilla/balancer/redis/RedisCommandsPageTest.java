@@ -53,21 +53,21 @@ final class RedisCommandsPageTest {
 
   private static String title(CommandGroup group) {
     return switch (group) {
-      case CONNECTION -> "The connection";
-      case SERVER -> "The server";
+      case CONNECTION -> "Connection";
+      case SERVER -> "Server";
       case GENERIC -> "Keys";
       case STRING -> "Strings";
-      case BITMAP -> "Bits";
+      case BITMAP -> "Bitmaps";
       case HASH -> "Hashes";
       case LIST -> "Lists";
       case SET -> "Sets";
       case SORTED_SET -> "Sorted sets";
       case STREAM -> "Streams";
       case HYPERLOGLOG -> "HyperLogLogs";
-      case GEO -> "Places";
+      case GEO -> "Geospatial";
       case TRANSACTIONS -> "Transactions";
       case SCRIPTING -> "Scripts";
-      case PUBSUB -> "Messages";
+      case PUBSUB -> "Pub/Sub";
     };
   }
 }

@@ -93,7 +93,7 @@ final class Introspection {
             "COMMAND|GETKEYSANDFLAGS command [arg [arg ...]]",
             -3,
             none,
-            "Returns the keys that a command names, each with the most that it may do to any of them.",
+            "Returns a command's keys, each flagged with the broadest access that the command has to any key.",
             (_, arguments) -> keys(arguments, true),
             LOADING,
             STALE,

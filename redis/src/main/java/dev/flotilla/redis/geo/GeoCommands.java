@@ -50,7 +50,7 @@ public final class GeoCommands {
             "GEOADD key [NX | XX] [CH] longitude latitude member [longitude latitude member ...]",
             -5,
             FIRST,
-            "Adds places to a sorted set, or moves them.",
+            "Adds or updates locations in a sorted set.",
             GeoCommands::add,
             WRITE,
             DENYOOM)
@@ -95,7 +95,7 @@ public final class GeoCommands {
             "GEORADIUS" + AROUND_POINT + STORE,
             -6,
             keysWithStoreOption(6),
-            "Returns or stores the members around a place.",
+            "Returns or stores the members within a radius of a point.",
             GeoSearch.handler(Form.AROUND_POINT, true),
             WRITE,
             notifies(KeyEvent.GEORADIUSSTORE),
@@ -104,14 +104,14 @@ public final class GeoCommands {
             "GEORADIUS_RO" + AROUND_POINT,
             -6,
             FIRST,
-            "Returns the members around a place.",
+            "Returns the members within a radius of a point.",
             GeoSearch.handler(Form.AROUND_POINT, false),
             READONLY)
         .add(
             "GEORADIUSBYMEMBER" + AROUND_MEMBER + STORE,
             -5,
             keysWithStoreOption(5),
-            "Returns or stores the members around a member.",
+            "Returns or stores the members within a radius of a member.",
             GeoSearch.handler(Form.AROUND_MEMBER, true),
             WRITE,
             notifies(KeyEvent.GEORADIUSSTORE),
@@ -120,7 +120,7 @@ public final class GeoCommands {
             "GEORADIUSBYMEMBER_RO" + AROUND_MEMBER,
             -5,
             FIRST,
-            "Returns the members around a member.",
+            "Returns the members within a radius of a member.",
             GeoSearch.handler(Form.AROUND_MEMBER, false),
             READONLY);
   }

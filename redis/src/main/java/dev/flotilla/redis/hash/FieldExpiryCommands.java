@@ -39,26 +39,26 @@ public final class FieldExpiryCommands {
 
   public static void register(CommandTable.Builder table) {
     table.group(CommandGroup.HASH);
-    addWrite(table, "HEXPIRE key seconds", "after so many seconds", TimeScale.SECONDS);
-    addWrite(table, "HPEXPIRE key milliseconds", "after so many milliseconds", TimeScale.MILLIS);
+    addWrite(table, "HEXPIRE key seconds", "after a number of seconds", TimeScale.SECONDS);
+    addWrite(table, "HPEXPIRE key milliseconds", "after a number of milliseconds", TimeScale.MILLIS);
     addWrite(
         table,
         "HEXPIREAT key unix-time-seconds",
-        "at a time in seconds since 1970",
+        "at a Unix time in seconds",
         TimeScale.UNIX_SECONDS);
     addWrite(
         table,
         "HPEXPIREAT key unix-time-milliseconds",
-        "at a time in milliseconds since 1970",
+        "at a Unix time in milliseconds",
         TimeScale.UNIX_MILLIS);
     addRead(table, "HTTL", "the seconds until fields expire", TimeScale.SECONDS);
     addRead(table, "HPTTL", "the milliseconds until fields expire", TimeScale.MILLIS);
     addRead(
-        table, "HEXPIRETIME", "when fields expire, in seconds since 1970", TimeScale.UNIX_SECONDS);
+        table, "HEXPIRETIME", "when fields expire, as a Unix time in seconds", TimeScale.UNIX_SECONDS);
     addRead(
         table,
         "HPEXPIRETIME",
-        "when fields expire, in milliseconds since 1970",
+        "when fields expire, as a Unix time in milliseconds",
         TimeScale.UNIX_MILLIS);
     table
         .add(
@@ -106,7 +106,7 @@ public final class FieldExpiryCommands {
         usage + " [NX | XX | GT | LT]" + FIELDS,
         -6,
         FIRST,
-        "Lets fields expire " + when + ".",
+        "Sets fields to expire " + when + ".",
         (context, arguments) -> new FieldWrites(context, arguments).hexpire(scale),
         WRITE,
         FAST,

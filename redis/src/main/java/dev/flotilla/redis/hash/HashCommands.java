@@ -119,7 +119,7 @@ public final class HashCommands {
             "HEXISTS key field",
             3,
             FIRST,
-            "Tells whether a field is present.",
+            "Checks whether a field exists.",
             HashCommands::hexists,
             READONLY,
             FAST)

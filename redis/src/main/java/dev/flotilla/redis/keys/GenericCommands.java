@@ -82,7 +82,7 @@ public final class GenericCommands {
             "RENAME key newkey",
             3,
             KeyPositions.FIRST_TWO,
-            "Renames a key, and replaces what had that name.",
+            "Renames a key, and overwrites the destination.",
             GenericCommands::rename,
             WRITE,
             notifies(KeyEvent.RENAME_TO))
@@ -120,7 +120,7 @@ public final class GenericCommands {
             "MEMORY|USAGE key [SAMPLES count]",
             -3,
             new KeyPositions.Range(2, 2, 1),
-            "Returns about how many bytes a key's name and content take in one replica, before compression.",
+            "Estimates how many bytes a key's name and content take in one replica, before compression.",
             GenericCommands::memoryUsage,
             READONLY);
   }

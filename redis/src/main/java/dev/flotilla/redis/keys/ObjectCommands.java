@@ -55,28 +55,28 @@ public final class ObjectCommands {
             "OBJECT|ENCODING key",
             3,
             key,
-            "Names the form in which Redis 7.4 would keep such a value.",
+            "Returns the encoding that Redis 7.4 would use for the value.",
             ObjectCommands::encoding,
             READONLY)
         .add(
             "OBJECT|REFCOUNT key",
             3,
             key,
-            "Returns 1 for a present key, because keys share no values.",
+            "Returns 1 for an existing key, because keys share no values.",
             ifPresent(Reply.ONE),
             READONLY)
         .add(
             "OBJECT|IDLETIME key",
             3,
             key,
-            "Is refused for a present key, because the time of its last use is not stored.",
+            "Fails for an existing key, because the time of its last use is not stored.",
             ifPresent(Reply.error("ERR idle time not tracked in Flotilla")),
             READONLY)
         .add(
             "OBJECT|FREQ key",
             3,
             key,
-            "Is refused for a present key, as in Redis without an LFU policy.",
+            "Fails for an existing key, as in Redis without an LFU policy.",
             ifPresent(
                 Reply.error(
                     "ERR An LFU maxmemory policy is not selected, access frequency not tracked."

@@ -151,7 +151,7 @@ public final class FunctionCommands {
             "FUNCTION|KILL",
             2,
             NONE,
-            "Answers NOTBUSY, as SCRIPT KILL does.",
+            "Returns NOTBUSY, as SCRIPT KILL does.",
             (_, _) -> ScriptCommands.NOT_BUSY,
             NOSCRIPT);
   }

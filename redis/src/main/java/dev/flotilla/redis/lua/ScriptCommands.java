@@ -99,14 +99,14 @@ public final class ScriptCommands {
             "SCRIPT|EXISTS sha1 [sha1 ...]",
             -3,
             KeyPositions.NONE,
-            "Tells which scripts are stored.",
+            "Checks which scripts are stored.",
             scripts::exists,
             NOSCRIPT)
         .add(
             "SCRIPT|FLUSH [ASYNC | SYNC]",
             -2,
             KeyPositions.NONE,
-            "Forgets all scripts.",
+            "Deletes all scripts.",
             scripts::flush,
             NOSCRIPT,
             MAY_WRITE)
@@ -114,7 +114,7 @@ public final class ScriptCommands {
             "SCRIPT|KILL",
             2,
             KeyPositions.NONE,
-            "Answers NOTBUSY, because a long script ends at a limit and holds up nobody.",
+            "Returns NOTBUSY, because a long script is stopped at a limit and does not block other clients.",
             (_, _) -> NOT_BUSY,
             NOSCRIPT);
   }

@@ -52,7 +52,7 @@ public final class DumpCommands {
             "DUMP key",
             2,
             KeyPositions.FIRST,
-            "Returns a key's value in the form that RESTORE takes, here and in Redis 7.0 or later. Fields that expire need Redis 7.4.",
+            "Serializes a key's value for RESTORE, here and in Redis 7.0 or later. Fields that expire need Redis 7.4.",
             DumpCommands::dump,
             CommandFlag.READONLY)
         .add(

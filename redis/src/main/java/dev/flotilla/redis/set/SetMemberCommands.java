@@ -72,7 +72,7 @@ public final class SetMemberCommands {
             "SISMEMBER key member",
             3,
             FIRST,
-            "Tells whether a member is present.",
+            "Checks whether a member exists.",
             SetMemberCommands::sismember,
             READONLY,
             FAST)
@@ -80,7 +80,7 @@ public final class SetMemberCommands {
             "SMISMEMBER key member [member ...]",
             -3,
             FIRST,
-            "Tells which members are present.",
+            "Checks which members exist.",
             SetMemberCommands::smismember,
             READONLY,
             FAST)

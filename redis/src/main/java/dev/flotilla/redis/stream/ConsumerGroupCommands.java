@@ -71,7 +71,7 @@ final class ConsumerGroupCommands {
             "XGROUP|DELCONSUMER key group consumer",
             5,
             KEY_AFTER_SUBCOMMAND,
-            "Removes a consumer, and forgets its pending entries.",
+            "Removes a consumer, and discards its pending entries.",
             ConsumerGroupCommands::deleteConsumer,
             WRITE,
             REQUIRED_FEATURE_LEVEL);

@@ -81,7 +81,7 @@ final class EntryDeletions {
             "XDELEX key " + SYNTAX,
             -5,
             FIRST,
-            "Removes entries. DELREF also ends their pending state, and ACKED spares those that a group still needs.",
+            "Removes entries. DELREF also ends their pending state, and ACKED keeps those that a group still needs.",
             (context, arguments) -> new EntryDeletions(context, arguments).xdelex(arguments),
             WRITE,
             FAST)

@@ -59,7 +59,7 @@ public final class StreamCommands {
             "XSETID key last-id [ENTRIESADDED entries-added] [MAXDELETEDID max-deleted-id]",
             -3,
             FIRST,
-            "Sets the id above which new entries lie.",
+            "Sets the stream's last id, which new ids must exceed.",
             StreamCommands::xsetid,
             WRITE,
             alwaysNotifies(KeyEvent.XSETID),

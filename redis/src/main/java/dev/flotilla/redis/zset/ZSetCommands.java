@@ -78,7 +78,7 @@ public final class ZSetCommands {
             "ZRANK key member [WITHSCORE]",
             -3,
             FIRST,
-            "Returns a member's position, from the lowest score.",
+            "Returns a member's rank, from the lowest score.",
             (context, arguments) -> rank(context, arguments, false),
             READONLY,
             FAST)
@@ -86,7 +86,7 @@ public final class ZSetCommands {
             "ZREVRANK key member [WITHSCORE]",
             -3,
             FIRST,
-            "Returns a member's position, from the highest score.",
+            "Returns a member's rank, from the highest score.",
             (context, arguments) -> rank(context, arguments, true),
             READONLY,
             FAST)

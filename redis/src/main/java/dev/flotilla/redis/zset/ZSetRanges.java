@@ -50,7 +50,7 @@ final class ZSetRanges {
             "ZREVRANGE key start stop [WITHSCORES]",
             -4,
             FIRST,
-            "Returns the members between two positions, from the highest score.",
+            "Returns the members between two ranks, from the highest score.",
             range(By.RANK, true),
             READONLY)
         .add(
@@ -71,14 +71,14 @@ final class ZSetRanges {
             "ZRANGEBYLEX key min max [LIMIT offset count]",
             -4,
             FIRST,
-            "Returns the members between two names.",
+            "Returns the members in a lexicographical range.",
             range(By.LEX, false),
             READONLY)
         .add(
             "ZREVRANGEBYLEX key max min [LIMIT offset count]",
             -4,
             FIRST,
-            "Returns the members between two names, from the last.",
+            "Returns the members in a lexicographical range, in reverse order.",
             range(By.LEX, true),
             READONLY)
         .add(
@@ -93,7 +93,7 @@ final class ZSetRanges {
             "ZLEXCOUNT key min max",
             4,
             FIRST,
-            "Counts the members between two names.",
+            "Counts the members in a lexicographical range.",
             count(By.LEX),
             READONLY,
             FAST)
@@ -101,7 +101,7 @@ final class ZSetRanges {
             "ZREMRANGEBYRANK key start stop",
             4,
             FIRST,
-            "Removes the members between two positions.",
+            "Removes the members between two ranks.",
             remove(By.RANK),
             WRITE,
             notifies(KeyEvent.ZREMRANGEBYRANK))
@@ -117,7 +117,7 @@ final class ZSetRanges {
             "ZREMRANGEBYLEX key min max",
             4,
             FIRST,
-            "Removes the members between two names.",
+            "Removes the members in a lexicographical range.",
             remove(By.LEX),
             WRITE,
             notifies(KeyEvent.ZREMRANGEBYLEX));

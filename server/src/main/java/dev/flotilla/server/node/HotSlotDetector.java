@@ -80,11 +80,11 @@ final class HotSlotDetector {
         hotSlots.stream().filter(it -> it.getGroup() == group).findFirst().orElse(null);
     page.gauge(
         "kv_hot_slot",
-        "The number of the group's hot slot; -1 without one.",
+        "The number of the group's hot slot; -1 if there is none.",
         slot == null ? -1 : slot.getSlot());
     page.gauge(
         "kv_hot_slot_ratio",
-        "Share of the replica's requests that go to its hot slot; 0 without one.",
+        "Fraction of the replica's requests that go to its hot slot; 0 if there is none.",
         slot == null ? 0 : slot.getShare());
   }
 }

@@ -42,8 +42,7 @@ final class LockResolverAdapter implements LockResolver.Node {
   void addTo(MetricsPage page) {
     page.counter(
         "txn_resolver_aborts",
-        "Attempts of transactions that the node has aborted, because they had kept locks for two"
-            + " seconds without committing; counted once for each locked group.",
+        "Transaction attempts that the node aborted because they held locks for two seconds without committing; counted once per locked group.",
         aborts);
   }
 }

@@ -40,14 +40,14 @@ final class MoveMeters implements MoveListener {
   }
 
   void addTo(MetricsPage page) {
-    page.counter("move_completed", "Moves of slots that ended at their target.", completed);
-    page.counter("move_failed", "Attempts to move slots that failed; they are repeated.", failed);
+    page.counter("move_completed", "Slot migrations completed.", completed);
+    page.counter("move_failed", "Failed attempts to migrate slots; they are retried.", failed);
     page.counter("move_slots", "Slots that have moved.", slots);
     page.counter("move_bytes", "Bytes of keys and values in the slots that have moved.", bytes);
     page.counter(
         "move_rest_seconds",
-        "Time for which moves have waited, to leave it to clients.",
+        "Time for which slot migrations were throttled in favour of clients.",
         throttledNanos.sum() / 1e9);
-    page.timer("move_pause", "Time for which the slots of a move were frozen.", pauses);
+    page.timer("move_pause", "Time for which slots were frozen during a migration.", pauses);
   }
 }

@@ -105,12 +105,12 @@ final class NodeHealthSource implements HealthSource, AutoCloseable {
   void addTo(MetricsPage page) {
     page.counter(
         "node_direct_requests",
-        "Requests of clients that pass no balancer.",
+        "Requests from clients that bypass the balancers.",
         directRequests.total());
     HealthReport report = reporter.report();
     page.gauge(
         "node_paused_ratio",
-        "Share of the last ten seconds in which the process was paused or got no CPU.",
+        "Fraction of the last ten seconds in which the process was paused or got no CPU.",
         report.getPausedShare());
   }
 

@@ -63,15 +63,15 @@ record NodeMeters(
   private void addNodeMetrics(MetricsPage page, NodeMetrics source) {
     page.gauge(
         "node_loop_busy_ratio",
-        "Share of the time since the start in which the node's loop was busy.",
+        "Fraction of the uptime in which the node's event loop was busy.",
         source.busyRatio(System.nanoTime()));
     page.gauge(
         "node_applier_busy_ratio",
-        "Share of the time since the start in which the node's state machines were busy.",
+        "Fraction of the uptime in which the node's state machines were busy.",
         source.applierBusyRatio(System.nanoTime()));
     page.gauge(
         "node_background_ratio",
-        "Share of the time that the node's snapshots and backups may take; 1 without clients.",
+        "Fraction of the time that the node's snapshots and backups may use; 1 without client load.",
         budget.share());
     page.counter("node_requests", "Requests accepted from clients.", source.requestsReceived);
     page.counter(
@@ -88,7 +88,7 @@ record NodeMeters(
         source.peerMessagesRefused);
     page.counter(
         "wal_written_bytes", "Bytes written to the log, padding included.", source.walWrittenBytes);
-    page.timer("wal_fsync", "One write and fsync of the log, for all groups.", source.fsync);
+    page.timer("wal_fsync", "Time for one write and fsync of the log, which all groups share.", source.fsync);
     page.gauge(
         "node_disk_full",
         "Whether writes are refused because the disk is nearly full.",
@@ -99,7 +99,7 @@ record NodeMeters(
   }
 
   private void addConnectionMetrics(MetricsPage page) {
-    String help = "gRPC calls ended with an error: no message, too large, unknown.";
+    String help = "gRPC calls rejected because of a missing or oversized message or an unknown method.";
     server
         .refusedCalls()
         .forEach((code, count) ->
@@ -119,25 +119,25 @@ record NodeMeters(
         network.replies().refused());
     page.counter(
         "node_clients_disconnected",
-        "Clients disconnected by the process because they did not read.",
+        "Clients disconnected by the process because they did not read their responses.",
         network.replies().disconnected());
   }
 
   private void addGroupMetrics(MetricsPage page, int id, GroupMetrics source) {
     page.counter("raft_heartbeats_sent", "Heartbeats sent.", source.heartbeatsSent);
-    page.counter("raft_heartbeats_acked", "Answers to heartbeats.", source.heartbeatsAcked);
-    String help = "Commands answered.";
+    page.counter("raft_heartbeats_acked", "Heartbeats acknowledged.", source.heartbeatsAcked);
+    String help = "Proposals completed.";
     page.withLabel("outcome", "applied").counter("raft_proposals", help, source.proposalsApplied);
     page.withLabel("outcome", "not_applied")
         .counter("raft_proposals", help, source.proposalsNotApplied);
     page.withLabel("outcome", "unknown").counter("raft_proposals", help, source.proposalsUnknown);
     page.gauge(
         "raft_proposals_pending",
-        "Requests accepted and not answered yet.",
+        "Requests accepted and not yet completed.",
         source.pendingRequests());
     page.counter(
         "raft_reads",
-        "Queries answered. A roll call counts once, however many cached reads it confirms.",
+        "Reads served. A balancer's quorum check (roll call) counts once, however many cached reads it confirms.",
         source.reads);
     page.counter(
         "raft_snapshot_taken", "Checkpoints taken to send as snapshots.", source.snapshotsTaken);
@@ -147,16 +147,16 @@ record NodeMeters(
         "raft_waits_for_room",
         "Whether committed entries wait for disk space.",
         source.waitsForSpace.get());
-    page.timer("raft_commit", "From proposing an entry to its commit.", source.commit);
-    page.timer("raft_apply", "One page of entries applied to the state machine.", source.apply);
+    page.timer("raft_commit", "Time from proposing an entry to its commit.", source.commit);
+    page.timer("raft_apply", "Time to apply one batch of entries to the state machine.", source.apply);
     page.timer(
         "raft_snapshot_checkpoint",
-        "One checkpoint of the state machine taken for a snapshot.",
+        "Time to checkpoint the state machine for a snapshot.",
         source.checkpoint);
     page.timer(
-        "raft_snapshot_install", "One snapshot installed into the state machine.", source.install);
+        "raft_snapshot_install", "Time to install a snapshot into the state machine.", source.install);
     page.timer(
-        "raft_state_flush", "One flush of the state machine before a compaction.", source.flush);
+        "raft_state_flush", "Time to flush the state machine before a log compaction.", source.flush);
     if (machines.current(id) instanceof EngineStateMachine<?> machine) {
       KvEngine.Usage usage = machine.engineUsage();
       page.gauge(
@@ -165,16 +165,15 @@ record NodeMeters(
           usage.diskBytes());
       page.counter(
           "state_read_steps",
-          "Records and deletion markers that reads of the state have passed.",
+          "Records and tombstones scanned by reads of the state.",
           usage.readSteps());
       page.counter(
           "state_received_bytes",
-          "Records handed to RocksDB, after repeated writes of a key were merged in memory.",
+          "Bytes written to RocksDB, after repeated writes of a key were merged in memory.",
           usage.writeStats().receivedBytes());
       page.counter(
           "state_written_bytes",
-          "Files written by RocksDB's flushes and compactions. Divided by the received bytes, it is"
-              + " the write amplification.",
+          "Bytes written by RocksDB's flushes and compactions. Divide by the received bytes to get the write amplification.",
           usage.writeStats().writtenBytes());
       page.counter(
           "state_write_stalls",

@@ -97,15 +97,15 @@ final class PlacementMeters implements PlacementListener {
           "placement_steps", "Steps that the planner has started.", started.getOrDefault(rule, 0L));
       rulePage.counter(
           "placement_steps_given_up",
-          "Steps that did not reach their target; they are planned again.",
+          "Placement steps abandoned before completion; they are planned again.",
           abandoned.getOrDefault(rule, 0L));
       rulePage.gauge(
           "placement_steps_running",
-          "Steps of the planner that run.",
+          "Placement steps in progress.",
           count(current.plan.running().stream(), rule));
       rulePage.gauge(
           "placement_steps_waiting",
-          "Steps that the planner wants and may not start; flotilla placement says why.",
+          "Planned steps that cannot start yet; flotilla placement shows why.",
           count(current.plan.waiting().stream(), rule));
     }
   }

@@ -18,7 +18,7 @@ record SecurityMeters(ClusterConfig config, @Nullable Credentials credentials)
   public void bindTo(MeterRegistry registry) {
     double insecure = config.isInsecure() ? 1 : 0;
     Gauge.builder("flotilla_insecure", () -> insecure)
-        .description("Whether everybody is served who reaches the process, because of --insecure.")
+        .description("Whether the process serves unauthenticated callers, because of --insecure.")
         .register(registry);
     Credentials tls = credentials;
     if (tls != null) {

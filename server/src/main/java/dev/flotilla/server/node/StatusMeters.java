@@ -40,21 +40,21 @@ final class StatusMeters {
   private static void addBackupMetrics(MetricsPage page, BackupStatus backup) {
     page.gauge(
         "backup_restorable_age_seconds",
-        "Age of the newest point that the worst backup target can restore; +Inf without one.",
+        "Age of the newest restore point in the target that is furthest behind; +Inf if there is none.",
         ageSeconds(backup, backup.hasRestorableAgeMillis(), backup.getRestorableAgeMillis()));
     page.gauge(
         "backup_age_seconds",
-        "Age of the newest complete backup in that target; +Inf without one.",
+        "Age of the newest complete backup in the target that is furthest behind; +Inf if there is none.",
         ageSeconds(backup, backup.hasBackupAgeMillis(), backup.getBackupAgeMillis()));
     for (BackupTargetStatus each : backup.getTargetsList()) {
       MetricsPage target = page.withLabel("target", each.getName());
       target.gauge(
           "backup_target_restorable_age_seconds",
-          "Age of the newest point that the target can restore; +Inf without one.",
+          "Age of the target's newest restore point; +Inf if there is none.",
           ageSeconds(backup, each.hasRestorableAgeMillis(), each.getRestorableAgeMillis()));
       target.gauge(
           "backup_target_age_limit_seconds",
-          "The age at which the target is late; +Inf if no further backup is expected.",
+          "The age at which the target is overdue; +Inf if no further backup is expected.",
           each.getLimitMillis() == 0 ? Double.POSITIVE_INFINITY : each.getLimitMillis() / 1e3);
       target.gauge(
           "backup_target_failing_tasks",
@@ -66,10 +66,10 @@ final class StatusMeters {
         "Whether backup run should be archiving the log.",
         backup.getContinuous());
     page.gauge(
-        "backup_gaps", "Gaps in the archived log since its agent started.", backup.getGaps());
+        "backup_gaps", "Gaps in the archived log since the backup agent started.", backup.getGaps());
     page.gauge(
         "backup_spooled_bytes",
-        "Archived log that waits on its agent's disk for the target.",
+        "Archived log that is buffered on the backup agent's disk, waiting for upload.",
         backup.getSpooledBytes());
   }
 
@@ -83,7 +83,7 @@ final class StatusMeters {
   private static void addReplicaMetrics(MetricsPage page, ReplicaStatus replica) {
     page.gauge("raft_has_leader", "Whether the replica knows a leader.", replica.getLeader() != 0);
     page.gauge(
-        "raft_is_leader", "Whether the replica leads.", replica.getRole() == Role.ROLE_LEADER);
+        "raft_is_leader", "Whether the replica is the leader.", replica.getRole() == Role.ROLE_LEADER);
     page.gauge(
         "raft_failed",
         "Whether the replica stopped itself.",
@@ -97,9 +97,9 @@ final class StatusMeters {
     page.gauge("raft_applied_index", "Last index applied.", replica.getAppliedIndex());
     page.gauge("raft_first_index", "First index still in the log.", replica.getFirstIndex());
     page.gauge("raft_last_index", "Last index in the log.", replica.getLastIndex());
-    page.gauge("raft_voters", "Voters of the membership it knows.", replica.getVotersCount());
-    page.gauge("raft_learners", "Learners of the membership it knows.", replica.getLearnersCount());
-    page.counter("raft_elections", "Campaigns this replica started.", replica.getElections());
+    page.gauge("raft_voters", "Voters in the replica's configuration.", replica.getVotersCount());
+    page.gauge("raft_learners", "Learners in the replica's configuration.", replica.getLearnersCount());
+    page.counter("raft_elections", "Elections this replica started.", replica.getElections());
     page.counter("raft_leader_changes", "Changes of leader seen.", replica.getLeaderChanges());
     page.counter("raft_snapshot_sent", "Snapshots sent.", replica.getSnapshotsSent());
     page.counter(
@@ -118,7 +118,7 @@ final class StatusMeters {
         replica.getDecisions());
     page.gauge(
         "txn_oldest_lock_seconds",
-        "On the leader: the age of the oldest lock of a transaction; 0 without one.",
+        "On the leader: the age of the oldest transaction lock; 0 if there is none.",
         replica.getOldestLockMillis() / 1e3);
     for (PeerProgress progress : replica.getPeersList()) {
       MetricsPage peer = page.withLabel("peer", "n" + progress.getNode());
@@ -127,7 +127,7 @@ final class StatusMeters {
       peer.gauge("raft_peer_lag_entries", "Entries the peer has still to acknowledge.", lag);
       peer.gauge(
           "raft_peer_last_contact_seconds",
-          "Time since the peer was last heard.",
+          "Time since the last message from the peer.",
           secondsSinceContact);
     }
   }

@@ -76,11 +76,11 @@ final class MetricsPageTest {
             List.of(
                 "# Metrics",
                 "",
-                "Nodes and balancers serve these at `/metrics` of their HTTP ports. A node's metrics"
+                "Nodes and balancers serve these metrics at `/metrics` on their HTTP ports. A node's metrics"
                     + " also have the label `node`.",
-                "No label holds a key, and a group's series end when it is removed. Alert rules"
+                "No label contains a key, and a group's series end when it is removed. Alert rules"
                     + " and dashboards are in `share/` of a package, or in `deploy/`.",
-                "The [Java client](../develop/java.md#metrics-and-log) has metrics of its own.",
+                "The [Java client](../develop/java.md#metrics-and-log) has its own metrics.",
                 "",
                 "## Nodes",
                 ""));
@@ -95,14 +95,14 @@ final class MetricsPageTest {
             "Every process also has Micrometer's `jvm_*` and `process_*` metrics. With TLS, the gauges",
             "`flotilla_certificate_expiry_timestamp_seconds` and"
                 + " `flotilla_authority_expiry_timestamp_seconds` say when its",
-            "certificate and its authority expire, in seconds since 1970.",
-            "Nodes in one process show the same figures for these.",
+            "certificate and its certificate authority expire, as Unix time in seconds.",
+            "Nodes that share a process report the same values for these metrics.",
             ""));
     return String.join("\n", lines);
   }
 
   private static void table(List<String> lines, String scrape, Set<String> everywhere) {
-    lines.add("| metric | kind | labels | meaning |");
+    lines.add("| metric | type | labels | meaning |");
     lines.add("| --- | --- | --- | --- |");
     for (Metric metric : metrics(scrape).values()) {
       List<String> labels =
