@@ -205,6 +205,22 @@ class StartCommandTest {
   }
 
   @Test
+  void aRestoreThatTimesOutReportsItsOwnTimeout() {
+    Poller hourly = new Poller(nanos::get, _ -> nanos.addAndGet(3_600_000_000_000L));
+    StartCommand.Dependencies dependencies =
+        new StartCommand.Dependencies(
+            "/x/flotilla", (_, _) -> launcher.process, RunningLauncher::lockHolder, hourly);
+    int code =
+        run.run(
+            new StartCommand(run.terminal, dependencies),
+            "--data-dir=" + directory,
+            "--base-port=" + basePort,
+            "--restore=" + directory.resolve("backup"));
+    assertThat(code).as(run::err).isEqualTo(ExitCode.NO_QUORUM);
+    assertThat(run.err()).contains("not ready after 86400 s");
+  }
+
+  @Test
   void aFileThatWasLeftBehindIsNotTheClusterThatWasStarted() throws IOException {
     FakeLauncher.write(directory, 4_000_000, 1, balancer.address());
     StartCommand.ProcessStarter silent = (command, output) -> launcher.process;

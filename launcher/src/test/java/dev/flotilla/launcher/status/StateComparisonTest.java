@@ -52,6 +52,29 @@ class StateComparisonTest {
   }
 
   @Test
+  void aCorruptFirstReplicaIsTheOnlyOneThatDiffers() {
+    add("n1", 7, "x");
+    add("n2", 7, "a");
+    add("n3", 7, "a");
+    assertThat(verdict().differing()).containsExactly("n1");
+    assertThat(verdict().same()).containsExactly("n2", "n3");
+  }
+
+  @Test
+  void aGroupOfOneIsCompleteOnceItsReplicaAnswers() {
+    add("n1", 0, null);
+    assertThat(comparison.isComplete()).isFalse();
+    add("n1", 7, "a");
+    assertThat(comparison.isComplete()).isTrue();
+    assertThat(verdict())
+        .isEqualTo(new StateComparison.Verdict("g1", List.of("n1"), 7, "a", List.of(), List.of()));
+
+    add("n2", 0, null);
+    assertThat(comparison.isComplete()).isFalse();
+    assertThat(verdict().notCompared()).containsExactly("n1", "n2");
+  }
+
+  @Test
   void aDifferenceIsNotForgottenWhenTheyMeetAgain() {
     add("n1", 7, "a");
     add("n2", 7, "x");

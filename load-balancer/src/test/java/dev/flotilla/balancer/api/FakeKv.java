@@ -62,6 +62,7 @@ final class FakeKv implements KvService {
   private long revision;
   private @Nullable FailureCode failure;
   private Predicate<KvRequest> failing = _ -> true;
+  private Predicate<KvRequest> throwing = _ -> false;
   private OutcomeCode failureOutcome = OutcomeCode.NOT_APPLIED;
   private @Nullable CompletableFuture<KvAnswer> held;
   CallOptions lastOptions = CallOptions.DEFAULT;
@@ -88,6 +89,11 @@ final class FakeKv implements KvService {
   /** From now on requests of this kind fail so. */
   synchronized void failWith(CommandOperation kind, FailureCode code, OutcomeCode outcome) {
     failWhere(request -> request.op() == Op.of(kind), code, outcome);
+  }
+
+  /** Makes requests of this kind throw, as a bug would. */
+  synchronized void throwOn(CommandOperation kind) {
+    throwing = request -> request.op() == Op.of(kind);
   }
 
   private void failWhere(Predicate<KvRequest> which, FailureCode code, OutcomeCode outcome) {
@@ -120,6 +126,7 @@ final class FakeKv implements KvService {
     entries.clear();
     leaderless.clear();
     failure = null;
+    throwing = _ -> false;
     held = null;
     seen.clear();
     startedTogether.clear();
@@ -140,6 +147,9 @@ final class FakeKv implements KvService {
     lastOptions = options;
     identities.add(options.identity());
     seen.add(request);
+    if (throwing.test(request)) {
+      throw new IllegalStateException("it was asked to throw");
+    }
     if (held != null) {
       return held;
     }

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.flotilla.balancer.access.AccessRules;
 import dev.flotilla.balancer.access.AccessSource;
 import dev.flotilla.balancer.access.TestAccess;
+import dev.flotilla.balancer.admission.AdmissionLimits;
+import dev.flotilla.balancer.admission.Permit;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.request.KvAnswer.OutcomeCode;
@@ -16,8 +18,10 @@ import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.proto.operation.Conditions;
 import java.net.http.HttpResponse;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.UnaryOperator;
 import org.awaitility.Awaitility;
@@ -98,6 +102,31 @@ final class PrefixDeleteApiTest {
     HttpResponse<String> failed = delete("?prefix=a/");
     assertThat(failed.statusCode()).isEqualTo(503);
     assertThat(failed.body()).contains("not_applied");
+  }
+
+  @Test
+  void aDeleteThatGetsNoMemoryIsRecorded() {
+    int memoryBytes = 64 << 20;
+    AdmissionLimits limits =
+        new AdmissionLimits(4_096, 1 << 20, 8_192, memoryBytes, Duration.ofMillis(1));
+    try (TestApi api = new TestApi(KV, limits);
+        Permit other = api.gate.newUncountedPermit(api.gate.connect("other"))) {
+      other.adjustReservation(0, memoryBytes);
+      assertFailureIsRecorded(api, 429, "OVERLOADED");
+    }
+  }
+
+  @Test
+  void aDeleteWhoseStepThrowsIsRecorded() {
+    KV.throwOn(CommandOperation.DELETE);
+    assertFailureIsRecorded(API, 500, "INTERNAL");
+  }
+
+  private static void assertFailureIsRecorded(TestApi api, int status, String error) {
+    List<String> recorded = new CopyOnWriteArrayList<>();
+    api.gate.recorder().addListener(ended -> recorded.add(ended.command() + " " + ended.error()));
+    assertThat(api.call("DELETE", "/v1/kv?prefix=a/", "").statusCode()).isEqualTo(status);
+    assertThat(recorded).containsExactly("delete_prefix " + error);
   }
 
   @Test
