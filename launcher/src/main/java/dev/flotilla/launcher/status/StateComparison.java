@@ -29,7 +29,7 @@ public final class StateComparison {
   private static final class GroupHashes {
     final Set<String> nodes = new TreeSet<>();
     final Set<String> compared = new TreeSet<>();
-    final Set<String> differing = new TreeSet<>();
+    final Map<Long, List<String>> differingByIndex = new TreeMap<>();
     final NavigableMap<Long, Map<String, String>> hashes = new TreeMap<>();
     long index;
     String hash = "";
@@ -98,11 +98,15 @@ public final class StateComparison {
           Collections.max(
               hashesAtIndex.values(),
               Comparator.comparingInt(each -> Collections.frequency(hashesAtIndex.values(), each)));
-      hashesAtIndex.forEach((replica, found) -> {
-        if (!found.equals(observed.hash)) {
-          observed.differing.add(replica);
-        }
-      });
+      List<String> differing =
+          hashesAtIndex.entrySet().stream()
+              .filter(each -> !each.getValue().equals(observed.hash))
+              .map(Map.Entry::getKey)
+              .toList();
+      if (!differing.isEmpty()) {
+        // Each further hash can change the majority, so the result for this index is replaced.
+        observed.differingByIndex.put(index, differing);
+      }
     }
     while (observed.hashes.size() > MAX_INDEXES) {
       observed.hashes.pollFirstEntry();
@@ -113,7 +117,7 @@ public final class StateComparison {
   boolean isComplete() {
     return groups.values().stream()
         .allMatch(observed ->
-            !observed.differing.isEmpty() || observed.compared.containsAll(observed.nodes));
+            !observed.differingByIndex.isEmpty() || observed.compared.containsAll(observed.nodes));
   }
 
   public List<Verdict> verdicts() {
@@ -121,7 +125,12 @@ public final class StateComparison {
   }
 
   private static Verdict verdict(String group, GroupHashes observed) {
-    List<String> differing = List.copyOf(observed.differing);
+    List<String> differing =
+        observed.differingByIndex.values().stream()
+            .flatMap(List::stream)
+            .distinct()
+            .sorted()
+            .toList();
     List<String> same =
         observed.compared.stream().filter(node -> !differing.contains(node)).toList();
     List<String> notCompared =
