@@ -33,13 +33,18 @@ public final class StateComparison {
     final NavigableMap<Long, Map<String, String>> hashes = new TreeMap<>();
     long index;
     String hash = "";
+
+    /** Returns whether the group has only one replica, and that replica has reported a hash. */
+    boolean hasSoleReplicaReported() {
+      return nodes.size() == 1 && !hashes.isEmpty();
+    }
   }
 
   /**
-   * The result for one group.
+   * The result for one group. A group's only replica counts as compared once it reports a hash.
    *
    * @param same replicas that were compared and agree with the majority
-   * @param index the last index at which several replicas were compared, or 0 if there is none
+   * @param index the last index at which replicas were compared, or 0 if there is none
    * @param differing replicas whose hash differs from the majority's
    * @param notCompared replicas that were never seen at the same index as another replica
    */
@@ -117,7 +122,9 @@ public final class StateComparison {
   boolean isComplete() {
     return groups.values().stream()
         .allMatch(observed ->
-            !observed.differingByIndex.isEmpty() || observed.compared.containsAll(observed.nodes));
+            !observed.differingByIndex.isEmpty()
+                || observed.hasSoleReplicaReported()
+                || observed.compared.containsAll(observed.nodes));
   }
 
   public List<Verdict> verdicts() {
@@ -125,6 +132,12 @@ public final class StateComparison {
   }
 
   private static Verdict verdict(String group, GroupHashes observed) {
+    if (observed.hasSoleReplicaReported()) {
+      Map.Entry<Long, Map<String, String>> latest = observed.hashes.sequencedEntrySet().getLast();
+      String hash = latest.getValue().values().iterator().next();
+      return new Verdict(
+          group, List.copyOf(observed.nodes), latest.getKey(), hash, List.of(), List.of());
+    }
     List<String> differing =
         observed.differingByIndex.values().stream()
             .flatMap(List::stream)
