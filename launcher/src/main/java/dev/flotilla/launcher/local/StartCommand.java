@@ -248,6 +248,7 @@ public final class StartCommand implements Callable<Integer> {
     }
     Poller poller = dependencies.poller();
     long startNanos = poller.nanoTime();
+    Duration timeout = up.restore.isRequested() ? RESTORE_TIMEOUT : READY_TIMEOUT;
     Optional<ProcessFile> ready =
         poller.poll(
             () -> {
@@ -259,7 +260,7 @@ public final class StartCommand implements Callable<Integer> {
                   .filter(file -> HttpProbe.isReady(file.balancer().http()));
             },
             file -> file.isPresent() || !process.isAlive(),
-            up.restore.isRequested() ? RESTORE_TIMEOUT : READY_TIMEOUT,
+            timeout,
             POLL_MILLIS);
     if (ready.isPresent()) {
       return ready.get();
@@ -269,7 +270,7 @@ public final class StartCommand implements Callable<Integer> {
     }
     throw CommandFailure.noQuorum(
         "The cluster is not ready after %d s; process %d keeps trying."
-            .formatted(READY_TIMEOUT.toSeconds(), process.pid()),
+            .formatted(timeout.toSeconds(), process.pid()),
         "See: flotilla logs%1$s. To end it: flotilla stop%1$s".formatted(clusterOption.argument()));
   }
 
