@@ -77,14 +77,6 @@ final class PrefixDeleteApi {
       throw calls.problem(refused);
     }
     Deletion deletion = new Deletion(request.permit(), prefix, limit, options.timeoutNanos());
-    var _ =
-        deletion.completion.thenAccept(progress -> {
-          if (progress.failure() == null) {
-            operation.end(OperationOutcome.OK, "", 0);
-          } else {
-            operation.end(progress.failure());
-          }
-        });
     request.onDisconnect(() -> deletion.abandoned = true);
     return request
         .permit()
@@ -95,6 +87,16 @@ final class PrefixDeleteApi {
           }
           deletion.continueAfter(Progress.start(range));
           return deletion.completion;
+        })
+        .whenComplete((progress, error) -> {
+          if (error != null) {
+            boolean hadNoMemory = error.getCause() instanceof HttpProblem;
+            operation.fail(hadNoMemory ? FailureCode.OVERLOADED : FailureCode.INTERNAL);
+          } else if (progress.failure() == null) {
+            operation.end(OperationOutcome.OK, "", 0);
+          } else {
+            operation.end(progress.failure());
+          }
         })
         .thenApply(this::response);
   }
