@@ -104,7 +104,7 @@ final class EtcdErrors {
     if (failed.outcome().isUnknown()) {
       return timedOut();
     }
-    return failed.code() == KvAnswer.FailureCode.UNAVAILABLE
+    return failed.isDiskFull()
         ? error(Status.RESOURCE_EXHAUSTED, "mvcc: database space exceeded")
         : ofQuery(failed);
   }

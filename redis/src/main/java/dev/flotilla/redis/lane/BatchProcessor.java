@@ -434,13 +434,13 @@ final class BatchProcessor {
       replyToAll(error, CommandOutcome.ofUnexecuted(error));
     } else if (failed.code() == FailureCode.KEY_LOCKED) {
       retry(RetryCause.LOCKED, failed.group(), failed.message());
-    } else if (failed.code().retryable() && !EngineErrors.isDiskFull(failed)) {
+    } else if (failed.code().retryable() && !failed.isDiskFull()) {
       boolean isDown = EngineErrors.isGroupDown(failed);
       retry(isDown ? RetryCause.GROUP_DOWN : RetryCause.OVERLOAD, failed.group(), failed.message());
     } else if (failed.message().contains(TxnLimits.REWRITE_LIMIT_MESSAGE)) {
       shrinkOrReject("ERR " + failed.message());
     } else if (size() == 1) {
-      if (!EngineErrors.isDiskFull(failed) || !attemptWithoutStoringScripts()) {
+      if (!failed.isDiskFull() || !attemptWithoutStoringScripts()) {
         replyToAll(error, CommandOutcome.REJECTED);
       }
     } else if (!replaceWith(batch.splitBy(connection -> connection))) {

@@ -13,7 +13,6 @@ import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.redis.runtime.ClusterTimeouts;
 import dev.flotilla.redis.runtime.EngineEnvironment;
-import dev.flotilla.redis.runtime.EngineErrors;
 import dev.flotilla.redis.runtime.Handover;
 import java.util.ArrayList;
 import java.util.List;
@@ -187,7 +186,7 @@ abstract class StepDelivery<T> {
       return Failed.notApplied(
           failed.group(), failed.term(), FailureCode.TIMEOUT, "a group did not answer");
     }
-    if (!failed.code().retryable() || EngineErrors.isDiskFull(failed)) {
+    if (!failed.code().retryable() || failed.isDiskFull()) {
       throw new AttemptFailure(failed);
     }
     return failed;

@@ -89,10 +89,6 @@ public final class EngineErrors {
     return "OOM command not allowed when " + cause;
   }
 
-  public static boolean isDiskFull(Failed failed) {
-    return failed.code() == FailureCode.UNAVAILABLE && failed.message().contains("disk is full");
-  }
-
   public static boolean isGroupDown(Failed failed) {
     return switch (failed.code()) {
       case NO_LEADER, TIMEOUT, UNAVAILABLE -> true;
@@ -104,7 +100,7 @@ public final class EngineErrors {
     if (failed.outcome().isUnknown()) {
       return timeout(failed.message());
     }
-    if (isDiskFull(failed) || failed.code() == FailureCode.QUOTA_EXCEEDED) {
+    if (failed.isDiskFull() || failed.code() == FailureCode.QUOTA_EXCEEDED) {
       return Reply.error(outOfMemory(failed.message()));
     }
     return failed.code().retryable()

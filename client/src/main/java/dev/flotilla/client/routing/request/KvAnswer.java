@@ -277,6 +277,11 @@ public sealed interface KvAnswer extends GroupAnswer {
       return new Failed(
           group, term, code, command ? OutcomeCode.UNKNOWN : OutcomeCode.NOT_APPLIED, message);
     }
+
+    /** Returns whether the request was refused because the leader's disk is full. */
+    public boolean isDiskFull() {
+      return code == FailureCode.UNAVAILABLE && message.contains("disk is full");
+    }
   }
 
   enum OutcomeCode {
