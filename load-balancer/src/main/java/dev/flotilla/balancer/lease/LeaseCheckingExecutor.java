@@ -85,7 +85,7 @@ public record LeaseCheckingExecutor(
 
   @Override
   public RuntimeException tooManyLeases() {
-    return readFailure("request is too large");
+    return new Refusal(FailureCode.TOO_LARGE, "the request uses too many leases");
   }
 
   private static Refusal readFailure(String reason) {
