@@ -16,7 +16,8 @@ import java.util.random.RandomGenerator;
 /**
  * The Raft algorithm for one replica, as a single-threaded state machine without I/O. This class
  * compares terms (Raft thesis §3.3) and dispatches inputs. If a step throws, after a violated
- * invariant or a disk failure, every later step throws too, and the node must stop.
+ * invariant or a disk failure, every later step throws too, and the replica must stop. Only a disk
+ * failure stops the whole node.
  *
  * <p>An incarnation is a replica's random id, which changes on data loss. A log's base is the
  * position before its first entry. Hazards are listed in docs/internals/hazards.md.

@@ -10,8 +10,8 @@ import java.util.List;
  */
 final class JsonSettings {
   /**
-   * The hard limit on the nesting depth, which no setting can raise. The limit guards against
-   * overflowing the Java stack.
+   * The hard limit on the nesting depth, which no setting can raise. The limit bounds the
+   * encoder's and the decoder's stacks of open tables, even for a table that contains itself.
    */
   static final int MAX_DEPTH = 1000;
 
