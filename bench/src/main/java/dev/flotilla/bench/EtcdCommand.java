@@ -45,7 +45,9 @@ final class EtcdCommand implements Callable<Integer> {
   @Option(names = "--leases", description = "Number of leases to renew.")
   private int leases = 10_000;
 
-  @Option(names = "--connections", description = "Number of connections, which the watchers and leases share.")
+  @Option(
+      names = "--connections",
+      description = "Number of connections, which the watchers and leases share.")
   private int connections = 10;
 
   @Option(names = "--warmup", description = "Warm-up seconds per benchmark.")

@@ -21,6 +21,7 @@ import org.HdrHistogram.Histogram;
  * {@code NOT_APPLIED}, {@code UNKNOWN} or {@code WRONG}. {@code conflicts} are conditional writes
  * that lost a race, and {@code reconnects} includes those during loading and warm-up.
  *
+ * @param target the balancer's host:port, or the cluster's id
  * @param pace the arrival process: {@code closed} (closed loop), {@code fixed} or {@code poisson}
  * @param rate the operations scheduled per second, or 0 in a closed loop
  */

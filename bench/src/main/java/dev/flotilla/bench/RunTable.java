@@ -6,12 +6,18 @@ import java.util.Locale;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Formats results as a text table: one line per row, plus detail lines. */
+/**
+ * Formats the results of {@code flotilla bench run} as a text table, with one line per workload and
+ * client count, plus detail lines.
+ */
 final class RunTable {
 
   private RunTable() {}
 
-  /** Formats the run's settings and the column headers. */
+  /**
+   * Formats the run's settings and the column headers. The pace is an open loop's arrival process:
+   * fixed or Poisson.
+   */
   static String header(RunReport run) {
     return format(
         """

@@ -66,6 +66,8 @@ record BalancerPath(Balancers balancers, BalancerService service) implements Clu
   }
 
   private void logIn(ConnectionSettings settings) throws ExecutionException, InterruptedException {
+    // The first request authenticates, and fetches the layout (the cluster's id, groups and slot
+    // owners).
     KvAnswer.Failed failed =
         service.describe(new CallOptions(settings.timeout().toNanos(), null)).get().orElse(null);
     if (failed != null) {

@@ -56,14 +56,23 @@ final class ClientRuntime implements AutoCloseable {
   private final @Nullable Credentials credentials;
   private final ThreadTimer timer;
   private final RequestTracer tracer;
+
+  /** Orders this client's transactions that conflict on the same keys. */
   private final AttemptQueue transactionRuns;
+
   private final Set<Pending> pending = ConcurrentHashMap.newKeySet();
 
+  /** The transport, which leads either directly to the nodes or through balancers. */
   final ClusterPath path;
+
   final OpenLeases leases = new OpenLeases(this::isClientThread);
 
   private volatile boolean closed;
 
+  /**
+   * A request that awaits its response. Failures that the client creates itself have 0 as their
+   * group id and term.
+   */
   private record Pending(boolean command, Consumer<KvAnswer.Failed> answer) {
     void abandon() {
       answer.accept(
@@ -171,8 +180,8 @@ final class ClientRuntime implements AutoCloseable {
 
   /** Starts requests together, so that their writes can share commands. */
   List<CompletableFuture<KvAnswer>> executeAll(List<KvRequest> requests, CallOptions options) {
-    // Caller-supplied sequence numbers follow the positions in the list, so with an identity the
-    // writes start one by one, in order with the reads.
+    // An identity is a caller-supplied client id and sequence number for deduplication. The numbers
+    // follow the positions in the list, so such writes start one by one, in order with the reads.
     List<KvRequest> writes =
         options.identity() == null
             ? requests.stream().filter(KvRequest::command).toList()
@@ -238,7 +247,8 @@ final class ClientRuntime implements AutoCloseable {
   }
 
   /**
-   * Returns the id of the group that stores a keyspace.
+   * Returns the id of the group that stores a keyspace. The metadata group is an MVCC store too,
+   * but does not count.
    *
    * @param name the group's name, or null for the first keyspace
    * @throws NotAppliedException when the cluster has no such keyspace

@@ -147,6 +147,8 @@ final class DirectPath implements ClusterPath {
   @Override
   public CompletableFuture<Outcome<WatchPosition>> position(
       KeyInterval range, CallOptions options) {
+    // Queries every group for its log position, until all responses match one version of the slot
+    // table.
     EpochRound<MvccAnswer> round = watches.queryPositions(options, /* retryFailures= */ false);
     CompletableFuture<Outcome<WatchPosition>> position =
         round.result().thenApply(DirectPath::position);
@@ -166,6 +168,8 @@ final class DirectPath implements ClusterPath {
   @Override
   public CompletableFuture<Optional<KvAnswer.Failed>> beginDeletion(
       KeyInterval prefix, CallOptions options) {
+    // There is no balancer to check permissions, so this only sends the audit record to the nodes.
+    // The record names the time to which a backup can be restored to undo the deletion.
     long atMillis = MassDeletions.restorePoint(System.currentTimeMillis());
     return deletions
         .report(MassDeletions.ofPrefix(prefix).setAtMillis(atMillis).build())

@@ -46,6 +46,7 @@ public final class FlotillaClient implements AutoCloseable {
   private static final int MAX_NAME_CHARS = 256;
 
   static {
+    // Lets Flotilla's command-line tools send requests that the public API lacks.
     RawClient.register(client ->
         new RuntimeRawClient(((FlotillaClient) client).runtime, ((FlotillaClient) client).options));
   }

@@ -90,6 +90,7 @@ final class KeyMessages {
     return changed.build();
   }
 
+  /** Builds a condition on the revision of the last change to a key's value or time to live. */
   static Condition changeRevisionIs(long changeRevision) {
     if (changeRevision < 0) {
       throw new IllegalArgumentException("a change revision is 0 or more: " + changeRevision);

@@ -40,7 +40,9 @@ final class KeyResults {
   }
 
   /**
-   * Returns the value from a get-and-touch or get-and-delete, or empty if the key was absent.
+   * Returns the value from a get-and-touch or get-and-delete, or empty if the key was absent. Such
+   * a response lacks the change revision (the revision of the last change to the value or its time
+   * to live).
    *
    * @param ttlMillis the value's time to live, or -1 if there is none
    */

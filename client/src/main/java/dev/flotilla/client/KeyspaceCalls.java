@@ -84,7 +84,7 @@ final class KeyspaceCalls {
     return runtime.execute(new MvccRequest.Execute(group, command.build()), options);
   }
 
-  /** Sends a linearizable query whose response is small. */
+  /** Sends a linearizable query that has no minimum log index and whose response is small. */
   CompletableFuture<MvccAnswer> submit(Query query) {
     return runtime.execute(
         new MvccRequest.Read(group, query, Consistency.LINEARIZABLE, 0, false), options);
@@ -132,7 +132,8 @@ final class KeyspaceCalls {
   }
 
   /**
-   * Reads the next events of the history, after waiting for some if the cursor is up to date.
+   * Reads the next events of the history, without previous values. If the cursor is up to date,
+   * first waits for new events.
    *
    * @return empty when there was no answer in time
    */

@@ -82,6 +82,10 @@ final class PendingChanges implements KeyWatch.Listener {
     return bytes < MAX_BYTES && lossReason == null;
   }
 
+  /**
+   * Returns whether the watch should keep running: no changes were lost, and the caller still
+   * polls.
+   */
   @Override
   public synchronized boolean isPermitted() {
     return lossReason == null
@@ -111,7 +115,7 @@ final class PendingChanges implements KeyWatch.Listener {
 
   @Override
   public void missed(WatchPosition after) {
-    // lost() has already reported the gap, and the caller keeps its old position.
+    // The loss has already been recorded, and the caller keeps its old position.
   }
 
   @Override

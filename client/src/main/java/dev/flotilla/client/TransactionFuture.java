@@ -87,6 +87,7 @@ final class TransactionFuture<T> extends CompletableFuture<T> {
   KvAnswer send(KvRequest request, Function<KvRequest, KvAnswer> sender) {
     synchronized (lock) {
       if (isStopped()) {
+        // Nothing was sent, so the failure has no group or term, and cannot have had an effect.
         return KvAnswer.Failed.unanswered(0, 0, FailureCode.UNAVAILABLE, false, "cancelled");
       }
       mayHaveCommitted = request.command();

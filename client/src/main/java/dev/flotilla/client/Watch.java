@@ -39,6 +39,7 @@ public final class Watch {
   Watch(KeyspaceCalls calls, KeyInterval keys, long revision) {
     this.calls = calls;
     this.keys = keys;
+    // No log index has been seen yet, and the cursor is not known to be up to date.
     this.cursor = new Cursor(revision, 0, false);
   }
 

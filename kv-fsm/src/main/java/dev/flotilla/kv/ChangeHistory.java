@@ -26,10 +26,11 @@ import org.jspecify.annotations.Nullable;
  * memory, so that writes stay cheap. All replicas apply the same entries, so a watcher can resume
  * at any replica. After a restart, the history begins at the first replayed entry.
  *
- * <p>A watch position is a log index, which all changes of that entry share. A write may carry a
- * <i>note</i>: opaque bytes for the watchers that request them. A key's <i>change revision</i> is
- * the revision of the last change to its value or expiry. A <i>typed</i> key holds a Redis type
- * other than a string.
+ * <p>A watch position is a log index, which all changes of that entry share. The etcd-style
+ * messages carry that index as the "revision", and the key's revision as the "version". A write may
+ * carry a <i>note</i>: opaque bytes for the watchers that request them. A key's <i>change
+ * revision</i> is the revision of the last change to its value or expiry. A <i>collection</i> is a
+ * key of a Redis type other than string.
  */
 final class ChangeHistory {
   private static final int MAX_PAGE_EVENTS = 1_000;
@@ -56,8 +57,9 @@ final class ChangeHistory {
   private static final int HAS_NOTE = 0x10;
 
   /**
-   * Marks a change whose stored value is an id in {@link LargeValues}. The bit can be shared
-   * because an expiry never has a value.
+   * Marks a change whose stored value is an id in {@link LargeValues}, a shared cache of values
+   * that are too large for the history. The bit can be shared with {@link #EXPIRED} because an
+   * expiry never has a value.
    */
   private static final int LARGE = EXPIRED;
 
@@ -140,14 +142,14 @@ final class ChangeHistory {
     }
   }
 
-  /** Records a write to a typed key, whose value watchers never see. */
+  /** Records a write to a collection, whose value watchers never see. */
   void putTyped(byte[] recordKey, long revision, ValueType type) {
     add(KeyCodec.userKey(recordKey), revision, ByteString.EMPTY, type.getNumber() | pendingFlags);
   }
 
   /**
-   * Records a change revision that no value event reports, because only the key's expiry changed or
-   * an import supplied the value's revision.
+   * Records a change revision that no value event reports, because only the key's expiry changed,
+   * or because an imported value kept its original revision.
    */
   void raiseChangeRevision(byte[] recordKey, long changeRevision) {
     if (pendingFlags == HAS_NOTE) {
@@ -225,7 +227,7 @@ final class ChangeHistory {
 
   /**
    * Builds a page, or returns null if its first entry cannot be delivered. That happens if the
-   * entry writes a typed key and the client does not support types, or if a requested large value
+   * entry writes a collection and the client does not support types, or if a requested large value
    * is no longer retained.
    */
   private @Nullable EventPage page(ReadEvents query) {

@@ -46,12 +46,18 @@ import org.jspecify.annotations.Nullable;
 /**
  * Applies one command from the Raft log to a group's key-value state. No client input causes an
  * exception, because every replica must produce the same result (H30 in docs/internals/hazards.md).
+ * Results report the group's epoch (the version of its slot assignment) where a client may need it.
  *
  * <p>The checks run in this order: the command is valid; the group serves the slot when the command
  * is applied, regardless of when it was sent; the size limits hold; the command is not a duplicate;
  * the key is not locked; the write's condition holds. Only a result that reaches the last check is
  * stored in the client's session, which deduplicates retries. After an earlier check fails, a retry
  * either fails again or goes to the slot's owner.
+ *
+ * <p>Transactions use two-phase commit: Prepare locks keys, Commit stores the decision in the
+ * primary slot, Resolve applies or drops the locked writes, and Forget deletes the decision. A
+ * large transaction spans many log entries, and stores its locks and pending writes as per-key
+ * intents.
  */
 final class CommandExecutor {
   /** Bounds the size of the result that a session stores for a batch. */
@@ -150,7 +156,9 @@ final class CommandExecutor {
               ? invalid("clients may not raise limits")
               : raiseValueLimit(command.getRaiseValueLimit());
       case TICK -> {
-        // The entry's timestamp has already advanced the clock.
+        // A tick advances the replicated clock, which the entry's timestamp has already done. A
+        // tick may also hand the removal of expired keys to later ticks, request a compaction, or
+        // report writes that a balancer refused because of a quota.
         if (command.getTick().getBackgroundExpiry() && !fromClient) {
           state.enableBackgroundExpiry();
         }
@@ -174,9 +182,12 @@ final class CommandExecutor {
     int before = records.intents().count();
     int done = IntentResolution.run(keyValues, records, resolve);
     long keys = (long) before - records.intents().count();
+    // Only a coordinator sets maxRecords. While it is sending big steps, the throttle holds back
+    // the background task that finishes abandoned transactions.
     if (resolve.getMaxRecords() >= TxnLimits.HEAVY_STEP_RECORDS && done < resolve.getLocksCount()) {
       state.resolveThrottle().recordCoordinatorStep(state.clockMillis());
     }
+    // Charge the throttle for the messages that watchers may receive for the resolved keys.
     if (keys > 0) {
       long now = state.clockMillis();
       state
@@ -225,6 +236,7 @@ final class CommandExecutor {
   private byte[] applyAll(Batch batch) {
     BatchResult results = new BatchResult(batch.getCommandsCount());
     Set<ByteString> newKeys = NewKeys.of(batch, state);
+    // A large record has a summary (a copy of its metadata), so its value need not be prefetched.
     engine.prefetch(() -> state.summaries().withoutSummary(LikelyReads.of(batch, newKeys)));
     for (Command command : batch.getCommandsList()) {
       KeyOperation operation = KeyOperations.of(command);
@@ -257,6 +269,7 @@ final class CommandExecutor {
     if (problem != null) {
       return new Refused(problem);
     }
+    // Parts are the sub-records of a collection, such as the pages of its B+tree.
     if (command.getPut().getKeepParts() || command.getPut().getEditsCount() > 0) {
       return new Refused("only a transaction can keep or edit parts");
     }
@@ -275,7 +288,8 @@ final class CommandExecutor {
 
   /**
    * Handles a write to a locked key. A retry of a write that was applied before the lock was taken
-   * gets its stored result and need not wait.
+   * gets its stored result. Any other write gets {@code SLOT_MOVING}, which also serves as the
+   * status for "retry shortly".
    */
   private CommandResult onLockConflict(KeyLock lock, Command command) {
     CommandResult stored =

@@ -25,7 +25,7 @@ public final class CutDecisions {
    * Collects the decisions. Must be called before {@link KvRestore#endTransactions} modifies any of
    * the sources.
    *
-   * @param source returns the group state that holds a slot's records
+   * @param source returns the backed-up state of the group that holds a slot's records
    */
   public static CutDecisions of(IntFunction<Optional<KvCopy>> source) {
     CutDecisions cut = new CutDecisions();

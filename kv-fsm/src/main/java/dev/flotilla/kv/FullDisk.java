@@ -13,10 +13,10 @@ final class FullDisk {
 
   /**
    * Returns whether the command frees disk space. Deletes, ticks (which remove expired keys),
-   * outgoing slot migrations and quota commands do. The steps that end a transaction also count,
-   * because its keys can be neither read nor deleted until they apply. So do transaction steps that
-   * store no value, because a group cannot tell whether their conditions guard deletes in other
-   * groups.
+   * outgoing slot migrations and quota commands do. The steps that end a two-phase commit (Abort,
+   * Resolve to release its locks, and Forget to delete its decision) also count, because its keys
+   * can be neither read nor deleted until they apply. So do transaction steps that store no value,
+   * because a group cannot tell whether their conditions guard deletes in other groups.
    */
   static boolean freesSpace(byte[] bytes) {
     Command command = Messages.parse(Command.parser(), bytes);
@@ -49,6 +49,7 @@ final class FullDisk {
   }
 
   private static boolean isTransactionStepWithOnly(Command step, Predicate<Command> allOperations) {
+    // A large step is one piece of a transaction that does not fit into a single log entry.
     return (step.hasPrepare() || step.hasCommit() || step.hasLargeStep())
         && CommandOperation.of(step).nestedCommands(step).stream().allMatch(allOperations);
   }

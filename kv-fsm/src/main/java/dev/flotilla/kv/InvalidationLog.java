@@ -124,6 +124,10 @@ final class InvalidationLog implements RecordStore.KeyChanges {
     return running && appliedIndex >= minIndex ? changesSince(cursor) : null;
   }
 
+  /**
+   * Returns the changes after the cursor. If they are not retained, the page's {@code continues}
+   * flag is unset, and the reader must assume that any key has changed.
+   */
   private JournalPage.Builder changesSince(ReadJournal cursor) {
     readUntil = end;
     JournalPage.Builder page = JournalPage.newBuilder().setJournal(logId).setPosition(end);

@@ -70,6 +70,7 @@ final class InvalidationLogQueries {
     }
     countCacheHits(request);
     JournalPage.Builder page = state.invalidationLog().read(request, state.applied().index());
+    // The served hashes identify the keys that had cache hits, which a quota's LRU eviction needs.
     for (int i = 0; i < request.getServedHashesCount(); i++) {
       state.quotas().recordCachedRead(request.getServedHashes(i));
     }
@@ -125,6 +126,8 @@ final class InvalidationLogQueries {
     if (record.valueBytes() > MAX_VALUE_BYTES) {
       return TOO_LARGE;
     }
+    // Unlike the revision, the change revision also covers expiry changes. Parts are the
+    // sub-records of a collection.
     return JournalRecord.newBuilder()
         .setState(JournalRecord.State.STATE_PRESENT)
         .setValue(record.value())

@@ -99,6 +99,8 @@ final class KeyListing {
     this.range = new KeyInterval(list.getFrom(), list.getTo().isEmpty() ? null : list.getTo());
     this.result =
         QueryExecutor.result(state, Status.STATUS_OK, nowMillis)
+            // The frozen flag warns the caller that the page omits slots that are being handed
+            // over.
             .setFrozen(state.transfers().hasSlotsInHandover());
   }
 
@@ -132,6 +134,7 @@ final class KeyListing {
     }
     if (list.getNamesOnly() && count > 0) {
       KeyInterval page = new KeyInterval(names.getFirst(), KeyInterval.after(names.get(count - 1)));
+      // A mass deletion uses the number of messages to watchers to throttle itself.
       result.setMessagesPerDelete(state.watches().messagesPerDelete(page, nowMillis));
     }
     expired = list.getNamesOnly() && query.getKnowsTypes() ? expiredRecords(count) : null;
@@ -145,6 +148,7 @@ final class KeyListing {
       if (!add(names.get(i))) {
         return result.setNextKey(names.get(i)).build();
       }
+      // An old client that knows only strings must not be shown a Redis collection.
       if (lastType != ValueType.VALUE_TYPE_STRING && !query.getKnowsTypes()) {
         result.clearKeys().setType(lastType);
         return invalid(
@@ -157,6 +161,7 @@ final class KeyListing {
       return result.getKeysCount() > 0
           ? result.setNextKey(lock.key()).build()
           : result
+              // This status also means "retry shortly" for a locked key.
               .setStatus(Status.STATUS_SLOT_MOVING)
               .setLocked(describeBlockingLock(state, lock))
               .build();

@@ -90,6 +90,8 @@ final class KeyValues implements TxnGroup {
       state.history().expire(key, stored);
     }
     records.replaceKey(key, stored, record);
+    // A write that only changes the expiry has no event. The history still records the change
+    // revision, which covers changes of both value and expiry.
     if (!write.notifiesWatchers()) {
       if (record != null) {
         state.history().raiseChangeRevision(key, record.changeRevision());
@@ -141,6 +143,7 @@ final class KeyValues implements TxnGroup {
     state.countRequest(slot);
   }
 
+  /** Returns the advisory key reservations that keep optimistic transactions from starving. */
   @Override
   public ReservationTable reservations() {
     return state.reservations();

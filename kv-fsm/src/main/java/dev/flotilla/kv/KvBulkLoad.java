@@ -34,8 +34,8 @@ public final class KvBulkLoad implements AutoCloseable {
   private final ExternalSorter records;
 
   /**
-   * The number of part ids that each slot has used. The ids count from 1, far below the revisions
-   * from which later ids are derived.
+   * The number of part ids (one for each key with parts) that each slot has used. A running group
+   * uses the slot's revision as the id, so these ids count from 1, far below any such revision.
    */
   private final int[] partIds = new int[Slots.COUNT];
 
@@ -147,6 +147,7 @@ public final class KvBulkLoad implements AutoCloseable {
       long expiry = Math.min(expiresAtMillis, TxnLimits.MAX_EXPIRES_AT_MILLIS);
       add(
           KeyCodec.data(slot, name),
+          // The key's value, creation and last change all have the same revision.
           DataRecord.of(revision, revision, revision, expiry, type, parts, value));
     }
 

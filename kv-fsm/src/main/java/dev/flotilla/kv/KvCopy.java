@@ -58,6 +58,8 @@ public final class KvCopy {
 
   /**
    * Returns the slots for which the group has all records, as of some point in each slot's history.
+   * Besides the owned slots, these are the slots of a fully copied incoming move, and those that
+   * were handed over but not deleted yet.
    */
   public BitSet completeSlots() {
     BitSet complete = ownedSlots();
@@ -77,7 +79,10 @@ public final class KvCopy {
     return outgoing.phase() == Phase.FROZEN ? (BitSet) outgoing.slots().clone() : new BitSet();
   }
 
-  /** Returns whether no move has left unfinished work in this state. */
+  /**
+   * Returns whether no move has left unfinished work in this state, including expiries that were
+   * postponed during the move.
+   */
   boolean isSettled() {
     return state.transfers().outgoing().slots().isEmpty()
         && state.transfers().incoming().slots().isEmpty()
@@ -94,8 +99,8 @@ public final class KvCopy {
   }
 
   /**
-   * Returns the maximum of the applied index, the slot table's epoch and the revisions of the
-   * complete slots.
+   * Returns the maximum of the applied index, the slot table's epoch (version) and the revisions of
+   * the complete slots.
    */
   public long highestCounter() {
     return LongStream.concat(
@@ -228,6 +233,7 @@ public final class KvCopy {
    * copies made by {@link #save}.
    */
   void scanDecisions(int slot, KvEngine.Visitor visitor) {
+    // The slot's fence record, which rejects aborted transactions, sorts right after its decisions.
     engine.scan(KeyCodec.firstDecision(slot), KeyCodec.fence(slot), visitor);
   }
 

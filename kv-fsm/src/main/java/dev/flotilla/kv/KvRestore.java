@@ -122,6 +122,7 @@ public record KvRestore(
 
       boolean commits = cut.isCommitted(KeyCodec.attemptOf(held.recordKey()), held.lock());
       int before = state.locks().lockedKeys();
+      // A header stands for all write intents that a large, multi-step transaction has in one slot.
       if (!held.isHeader()) {
         LockRecord locks = Objects.requireNonNull(records.lockRecord(held.recordKey()));
         steps.resolveLocks(held.recordKey(), locks, commits);
@@ -133,6 +134,8 @@ public record KvRestore(
     }
     new TreeMap<>(state.locks().decisions())
         .forEach((key, decision) -> records.replace(key, decision, null));
+    // Each slot's fence keeps its ballot (the number of the newest aborted attempt), and from now
+    // on also rejects commits whose locks predate the restore.
     state
         .slotTable()
         .forEachOwned(slot ->
@@ -149,6 +152,7 @@ public record KvRestore(
     Resolve resolve =
         Resolve.newBuilder()
             .setAttempt(KeyCodec.attemptOf(header.recordKey()))
+            // The lock number 0 matches no lock, and so rolls back.
             .addLocks(commits ? header.lock() : header.lock().toBuilder().setNumber(0).build())
             .build();
     while (IntentResolution.run(new KeyValues(state, records), records, resolve) == 0) {
@@ -165,8 +169,9 @@ public record KvRestore(
   }
 
   /**
-   * Updates the counters and the digest for a record that is written directly to the engine, and
-   * passes the record's index entries to {@code index}.
+   * Updates the counters and the state digest for a record that is written directly to the engine.
+   * The record's index entries, and the summary (metadata copy) of a large record, are passed to
+   * {@code index}.
    */
   static void accountFor(
       byte[] key, RecordValue value, KvState state, BiConsumer<byte[], byte[]> index) {

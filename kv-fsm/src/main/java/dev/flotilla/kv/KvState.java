@@ -35,7 +35,10 @@ final class KvState extends MovableState implements QuotaGroup {
 
   private final long[] slotRevisions = new long[Slots.COUNT];
   private final ChangeHistory history;
+
+  /** A Bloom filter that saves the storage lookup for a client's new deduplication session. */
   private final SessionFilter sessions = new SessionFilter(this);
+
   private final LockTable locks = new LockTable(this);
   private final RecordSummaries summaries = new RecordSummaries(this);
   private final DueKeyIndex dueKeys = new DueKeyIndex(this);
@@ -143,6 +146,10 @@ final class KvState extends MovableState implements QuotaGroup {
     return dueKeys;
   }
 
+  /**
+   * Returns the key counts of the Redis databases, which are stored at the end of the state's
+   * header record.
+   */
   DatabaseCounters counters() {
     return counters;
   }
@@ -174,10 +181,15 @@ final class KvState extends MovableState implements QuotaGroup {
         invalidationLog);
   }
 
+  /**
+   * Returns the throttle that slows the applying of large transactions, so that watchers can keep
+   * up.
+   */
   ResolveThrottle resolveThrottle() {
     return resolveThrottle;
   }
 
+  /** Returns the key ranges whose watchers have recently been sent deletes. */
   RecentWatches watches() {
     return watches;
   }
@@ -209,6 +221,9 @@ final class KvState extends MovableState implements QuotaGroup {
     store(table);
   }
 
+  /**
+   * Makes the leader's own log entries, rather than clients' entries, remove most expired records.
+   */
   void enableBackgroundExpiry() {
     store(slotTable.withBackgroundExpiry());
   }

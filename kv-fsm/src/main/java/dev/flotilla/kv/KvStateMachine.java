@@ -49,11 +49,15 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   private static final byte[] ENABLE_BACKGROUND_EXPIRY =
       encode(Tick.newBuilder().setBackgroundExpiry(true));
 
-  /** Background expiry is enabled this long before a group's first record expires. */
+  /**
+   * Background expiry, in which ticks rather than clients' log entries remove most expired records,
+   * is enabled this long before a group's first record expires.
+   */
   private static final long ENABLE_AHEAD_MILLIS = 1_000;
 
   /**
-   * The result of a write to a key that an older transaction has reserved ("claimed" on the wire).
+   * The result of a write to a key that an older optimistic transaction has reserved ("claimed" on
+   * the wire) to avoid starvation.
    */
   private static final byte[] KEY_RESERVED =
       CommandResult.newBuilder().setStatus(Status.STATUS_CLAIMED).build().toByteArray();
@@ -143,6 +147,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
 
   @Override
   protected List<byte[]> likelyReads(List<CommittedEntry> entries) {
+    // A large record has a summary (a copy of its metadata), so its value need not be prefetched.
     return state().summaries().withoutSummary(LikelyReads.of(entries));
   }
 
@@ -150,9 +155,11 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   protected void beginEntry(CommittedEntry entry) {
     state().history().begin(entry.index());
     state().deferredExpiry().resume(expiry());
+    // Reset this entry's budget for deleting the parts (sub-records) of removed collections.
     records.parts().beginSweep();
   }
 
+  /** Removes an expired record, or defers that until its slot's migration has ended. */
   @Override
   protected void sweep(ExpiryIndex.DueEntry due) {
     if (state().transfers().isMoving(KeyCodec.slotOf(due.recordKey()))) {
@@ -167,14 +174,15 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
     return FullDisk.freesSpace(command);
   }
 
+  /** Returns whether the command writes data but eventually frees space, as setting a TTL does. */
   @Override
   public boolean leadsToSpace(byte[] command) {
     return FullDisk.leadsToSpace(command);
   }
 
   /**
-   * Returns whether an oversized request is acceptable. Only a transaction may exceed the size of
-   * one key and its value.
+   * Returns whether an oversized request is acceptable. Only a transaction's steps and its snapshot
+   * reads may exceed the size of one key and its value.
    */
   @Override
   public boolean acceptsLarge(byte[] request, boolean isCommand) {
@@ -195,6 +203,10 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
     return !state().reservations().isEmpty() || state().resolveThrottle().isActive();
   }
 
+  /**
+   * Rejects a command before it is proposed if it writes a reserved key, or if it would resolve
+   * (apply) a large transaction's writes faster than the throttle allows.
+   */
   @Override
   public Optional<byte[]> screen(byte[] command, long groupMillis) {
     Command step = Messages.parse(Command.parser(), command);
@@ -216,6 +228,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
     return queries.execute(query, false, groupMillis).toByteArray();
   }
 
+  /** Answers an internal query, which comes from a node rather than a client. */
   @Override
   public byte[] queryOwn(byte[] query, long groupMillis) {
     checkUsable();
@@ -269,6 +282,10 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
     return QuotaAudit.findMismatches(engine(), state().quotas(), state());
   }
 
+  /**
+   * Returns the next internal command that the leader should propose, and when. The slot table's
+   * epoch (version) is 0 until the first assignment.
+   */
   @Override
   public Optional<Wake> wake() {
     checkUsable();
@@ -316,6 +333,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
     return new Size(stats().keys(), stats().keyBytes());
   }
 
+  /** Returns the statistics of unfinished two-phase commits: their locks and commit decisions. */
   @Override
   public Unfinished unfinished() {
     KvStats current = stats;

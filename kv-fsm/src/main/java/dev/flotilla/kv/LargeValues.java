@@ -41,6 +41,7 @@ public final class LargeValues {
     this.maxBytes = Math.max(MIN_BYTES, maxBytes);
   }
 
+  /** Returns whether the value exceeds 1 MiB, the size limit before release 0.5. */
   static boolean isLarge(ByteString value) {
     return value.size() > ValueLimits.LEGACY_MAX_BYTES;
   }

@@ -27,7 +27,7 @@ final class LikelyReads {
 
   /**
    * Returns the record keys to prefetch for the log entries. Batch commands are skipped, because
-   * {@link NewKeys} may show that they need no reads.
+   * they are prefetched later, without the keys that {@link NewKeys} finds not to exist yet.
    */
   static List<byte[]> of(List<CommittedEntry> entries) {
     List<byte[]> keys = new ArrayList<>();

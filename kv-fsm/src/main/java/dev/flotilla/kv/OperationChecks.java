@@ -62,6 +62,10 @@ final class OperationChecks {
         : null;
   }
 
+  /**
+   * Returns whether the condition is {@code absent = false} or {@code present = false}, which
+   * protobuf allows but which has no meaning.
+   */
   private static boolean isSetToFalse(Condition condition) {
     return switch (condition.getTestCase()) {
       case ABSENT -> !condition.getAbsent();

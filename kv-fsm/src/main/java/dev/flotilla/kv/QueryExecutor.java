@@ -27,6 +27,10 @@ import java.util.function.Supplier;
  * a slot may have migrated to another group since the client sent the read. An expired key is
  * treated as absent even if no log entry has removed it yet, because the group's clock also
  * advances without writes.
+ *
+ * <p>Results carry the epoch (the version of the group's slot assignment) and the flag {@code
+ * frozen} (some slots are being handed over). A client sets {@code followsMoves} if it checks both,
+ * and {@code knowsTypes} if it can handle Redis collections.
  */
 final class QueryExecutor {
   private static final String OUTDATED_CLIENT_MESSAGE =
@@ -74,6 +78,8 @@ final class QueryExecutor {
       case EVENTS ->
           queryHistory(
               query.getEvents().getFollowsMoves(), () -> events(query.getEvents(), nowMillis));
+      // The range of the watch history, and whether a requested compaction is still reclaiming
+      // space.
       case STATE ->
           queryHistory(
               query.getState().getFollowsMoves(),
@@ -83,15 +89,18 @@ final class QueryExecutor {
                       .resultWithBounds()
                       .setState(
                           StoreState.newBuilder().setReclaiming(engine.usage().reclaiming())));
+      // A transaction's read of several keys at one instant.
       case SNAPSHOT ->
           transactions.snapshot(
               query.getSnapshot(), nowMillis, result(state, Status.STATUS_OK, nowMillis));
+      // The locks and commit decisions of unfinished transactions.
       case UNFINISHED ->
           transactions.listUnfinished(
               query.getUnfinished(), nowMillis, result(state, Status.STATUS_OK, nowMillis));
       case SIZES -> new KeySizes(engine, state, query.getSizes(), nowMillis).run();
       case COUNT ->
           counts.answer(query.getCount(), nowMillis, result(state, Status.STATUS_OK, nowMillis));
+      // The Redis hashes that have expired fields to remove.
       case DUE_KEYS ->
           result(state, Status.STATUS_OK, nowMillis)
               .setDueKeys(state.dueKeys().list(query.getDueKeys(), nowMillis, state::serves))
@@ -147,6 +156,7 @@ final class QueryExecutor {
     }
     KeyLock lock = state.locks().findLock(slot, key);
     if (lock != null && mustWaitFor(lock, query, nowMillis)) {
+      // This status also means "retry shortly" for a locked key.
       return result.setStatus(Status.STATUS_SLOT_MOVING).setLocked(lock.toProto()).build();
     }
     DataRecord record = records.data(KeyCodec.data(slot, key));
@@ -167,11 +177,16 @@ final class QueryExecutor {
     return result
         .setType(record.type())
         .setRevision(record.revision())
+        // Unlike the revision, the change revision also covers expiry changes.
         .setChangeRevision(record.changeRevision())
         .setExpiresAtMillis(record.expiresAtMillis())
         .build();
   }
 
+  /**
+   * Returns whether the lock blocks the query. A retried query names the first lock that it met,
+   * and ignores newer locks in that slot.
+   */
   static boolean mustWaitFor(KeyLock lock, Query query, long nowMillis) {
     return !query.getIgnoresLocks() && lock.blocksRead(query.getMetLock(), nowMillis);
   }

@@ -61,7 +61,9 @@ final class ResolveThrottle {
     boolean exceedsBurst = drainedAtMillis - nowMillis > BURST_MILLIS;
     isActive = exceedsBurst || nowMillis < coordinatorUntilMillis;
     Resolve resolve = command.getResolve();
+    // Only a coordinator limits the size of its steps.
     boolean fromResolver = resolve.getMaxRecords() == 0;
+    // Large transactions are recognized by their reserved ballot (priority number).
     return resolve.getAttempt().getBallot() == TxnLimits.LARGE_BALLOT
         && (fromResolver ? isActive : exceedsBurst);
   }

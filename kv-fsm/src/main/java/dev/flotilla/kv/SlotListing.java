@@ -70,11 +70,14 @@ final class SlotListing {
     KeyLock lock = locks.get(slots.getFirst());
     if (lock != null) {
       return result
+          // This status also means "retry shortly" for a locked key.
           .setStatus(Status.STATUS_SLOT_MOVING)
           .setLocked(KeyListing.describeBlockingLock(state, lock))
           .build();
     }
     engine.scanSeries(() -> readSlots(locks.keySet()));
+    // The cursor is the number of completed slots, followed by the key at which the next slot
+    // resumes.
     ByteString done =
         ByteString.copyFrom(ByteBuffer.allocate(Short.BYTES).putShort(0, (short) slotsDone));
     return result.setNextKey(done.concat(resumeKey)).build();

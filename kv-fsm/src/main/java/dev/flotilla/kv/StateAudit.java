@@ -89,6 +89,7 @@ public record StateAudit(
         sums.expectedIndexHash);
   }
 
+  /** Hashes a locked key with its lock number, the slot's revision when the lock was taken. */
   private static long hashOf(ByteString lockedKey, long number) {
     return StateDigest.change(lockedKey.toByteArray(), null, RecordFormat.slotRecord(number));
   }
@@ -107,8 +108,8 @@ public record StateAudit(
     private final Map<byte[], Integer> owners = new TreeMap<>(Arrays::compareUnsigned);
 
     /**
-     * The number of intents that each intent header declares, minus the number found, keyed by the
-     * header's key.
+     * The number of intents that each intent header (a transaction's summary record in one slot)
+     * declares, minus the number found, keyed by the header's key.
      */
     private final Map<byte[], Integer> missingIntents = new TreeMap<>(Arrays::compareUnsigned);
 
@@ -124,6 +125,8 @@ public record StateAudit(
 
     boolean visit(byte[] key, byte[] value) {
       int slot = KeyCodec.slotOf(key);
+      // Key prefixes above the slots hold the indexes and, last, the group's metadata. PENDING_KEYS
+      // indexes the keys that intents are about to create.
       if (slot == RecordKeys.GROUP) {
         return false;
       }

@@ -72,6 +72,7 @@ final class Compaction {
       VersionedStore.Change change = VersionedStore.Change.parse(event.key(), event.record());
       byte[] past = MvccKeys.past(change.key(), change.revision(), change.offset());
       if (change.delete()) {
+        // A large delete may not have moved the value to the history yet.
         state.deferredDeletes().finish(change.key());
       }
       byte[] replaced = state.get(past);

@@ -35,7 +35,9 @@ final class KeyCounts {
    */
   private static final int MAX_REVISIONS = 4;
 
+  /** Bounds of the limit on the history events that are replayed to adjust cached counts. */
   private static final int MIN_EVENTS = 1_000;
+
   private static final int MAX_EVENTS = 20_000;
 
   /** Memory for the blocks of one revision. */

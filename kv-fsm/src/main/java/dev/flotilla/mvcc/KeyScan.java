@@ -62,6 +62,10 @@ final class KeyScan {
     }
   }
 
+  /**
+   * Visits the current values. Skips deferred deletes: values that are deleted, but have not been
+   * moved to the history yet.
+   */
   private void scanCurrent(KeyInterval interval, Visitor visitor) {
     if (interval.isOneKey()) {
       // A lookup costs a fraction of a scan.

@@ -14,7 +14,13 @@ import dev.flotilla.kv.state.StateDigest;
  */
 public record MvccAudit(long stateHash, long keyspaceHash, long keys, long keyBytes) {
 
+  /**
+   * Scans all records below the expiry index. A record's area (key prefix) selects its kind. A
+   * current value with a "deferred" marker is already deleted and only awaits its move to the
+   * history, so it does not count as a key.
+   */
   static MvccAudit of(KvEngine engine, MvccState state) {
+    // The digest of all records, the hash of the current keys, their number, and their size.
     long[] sums = new long[4];
     engine.scan(
         new byte[0],

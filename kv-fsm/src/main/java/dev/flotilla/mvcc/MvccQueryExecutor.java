@@ -42,6 +42,12 @@ final class MvccQueryExecutor {
     this.leases = leases;
   }
 
+  /**
+   * Executes a serialized query.
+   *
+   * @param groupMillis the Raft group's current time, which may be later than the last applied
+   *     entry's timestamp
+   */
   QueryResult execute(byte[] bytes, long groupMillis) {
     long nowMillis = Math.max(state.clockMillis(), groupMillis);
     QueryResult.Builder result =
@@ -66,6 +72,7 @@ final class MvccQueryExecutor {
               leases.list(
                   list.getAfter() ? MvccKeys.afterLease(list.getAfterId()) : MvccKeys.lease(0)));
         }
+        // "Removing" refers to compacted history, and "reclaiming" to disk space.
         case STATE ->
             result.setState(
                 StoreState.newBuilder()

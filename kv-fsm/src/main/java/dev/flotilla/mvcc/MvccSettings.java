@@ -35,6 +35,11 @@ public record MvccSettings(
   private static final int MAX_COUNT = 1 << 20;
   private static final long MAX_MILLIS = 3_660L * 24 * 3_600 * 1_000;
 
+  /**
+   * The defaults: commands of 1.5 MiB, 128 operations per list, 100,000 changes per revision,
+   * results of 4 MiB, leases of at least 2 seconds, cleanup batches of 1,000, 1,024 responses per
+   * session kept for an hour, late retries rejected for a week, and no auto-compaction.
+   */
   public static final MvccSettings DEFAULT =
       new MvccSettings(
           3 << 19, 128, 100_000, 4 << 20, 2, 1_000, 1_024, 3_600_000L, 7L * 24 * 3_600_000L, 0);
@@ -55,7 +60,8 @@ public record MvccSettings(
   }
 
   /**
-   * Converts the protobuf message, using the default for each field that is 0.
+   * Converts the protobuf message, using the default for each field that is 0. The message calls
+   * the cleanup batch size "step".
    *
    * @throws IllegalArgumentException if a value is out of range
    */

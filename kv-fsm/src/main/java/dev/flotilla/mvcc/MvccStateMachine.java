@@ -74,6 +74,7 @@ public final class MvccStateMachine extends EngineStateMachine<MvccState> {
     state().recordTermStart(entry.term(), entry.stampMillis());
     compaction.autoCompact();
     compaction.removeNextBatch();
+    // A large delete leaves its values in place, and later entries move them to the history.
     state().deferredDeletes().moveNextBatch();
     deletesLeft = state().settings().cleanupBatchSize();
   }

@@ -166,6 +166,7 @@ public final class BalancerServer implements AutoCloseable {
     // close.
     closers.push(
         () -> router.closeTransactions().completeOnTimeout(null, 1, TimeUnit.SECONDS).join());
+    // Each event loop has a separate read cache.
     CacheLoops loops =
         new CacheLoops(
             options.eventLoops(),
@@ -184,6 +185,7 @@ public final class BalancerServer implements AutoCloseable {
       layoutMetrics.update(layout);
     });
     registerVersion(registry, options.version());
+    // Registers the metrics of the process.
     options.process().bindTo(registry);
     TaskMetrics.register(Tasks.PROCESS, registry.getPrometheusRegistry(), Labels.EMPTY);
     // Discover the leaders and open the streams before the first request arrives.
@@ -200,6 +202,8 @@ public final class BalancerServer implements AutoCloseable {
     linkMonitor.start();
     AuditTrail audit = createAuditTrail(options, router, network, registry, closers);
     Optional<MetaStore> meta = MetaStore.of(cluster.groups(), router, environment);
+    // Registers this balancer in the metadata group, where the balancers also elect Redis Sentinel
+    // masters.
     BalancerMembership membership =
         meta.map(store ->
                 new BalancerMembership(
@@ -213,6 +217,7 @@ public final class BalancerServer implements AutoCloseable {
             .orElse(null);
     ClusterLoad load = createLoadCollector(router, meta, network, closers);
     LoadMetrics.register(load, router::layout, registry.getPrometheusRegistry());
+    // Polls the nodes' status, and streams it to dashboards.
     ClusterWatch watch =
         new ClusterWatch(
             router,
@@ -225,10 +230,13 @@ public final class BalancerServer implements AutoCloseable {
     closers.push(quotas::close);
     watch.setQuotaSource(quotas::statuses);
     QuotaMetrics.register(registry.getPrometheusRegistry(), quotas::statuses);
+    // A site is a data center, and a move is a slot migration.
     SiteMetrics.register(registry.getPrometheusRegistry(), watch::sites);
     SiteMetrics.registerRoundTrips(registry.getPrometheusRegistry(), watch::roundTrips);
     layoutMetrics.registerMoveGauges(watch::progress);
     Consumer<ClusterView> health = new HealthMetrics(registry)::update;
+    // Clients that connect directly to nodes bypass the balancers, so their request rate comes from
+    // the nodes' status.
     watch.onView(health.andThen(load::updateDirectRate));
     AccessControl access =
         new AccessControl(
@@ -250,6 +258,7 @@ public final class BalancerServer implements AutoCloseable {
             options.version(),
             id -> router.layout().group(id).map(GroupView::name).orElse("")));
     admission.recorder().addListener(load);
+    // Serves clients' key watches from one shared change feed per group.
     KeyFeeds feeds = new KeyFeeds(router, router, environment, network.nextLoop());
     OperatorServices operator =
         new OperatorServices(
@@ -270,6 +279,7 @@ public final class BalancerServer implements AutoCloseable {
             options.version(),
             options.grafana(),
             options.http().isInsecure(),
+            // The staleness bound of the optional Redis port that serves stale reads.
             options.redis() == null || options.redis().stale() == null
                 ? null
                 : () -> RedisOptions.staleMillis(router.distanceNanos()));
@@ -325,8 +335,8 @@ public final class BalancerServer implements AutoCloseable {
       closers.push(
           RedisPort.start(options.redis(), host, loops.all(), registry).withRandomIds()::close);
     }
-    // The watch and the feeds are closed before the server, which would otherwise wait for their
-    // open streams.
+    // The cluster watch and the change feeds are closed before the server, which would otherwise
+    // wait for their open streams.
     closers.push(watch::close);
     closers.push(feeds::close);
     if (membership != null) {
@@ -391,6 +401,7 @@ public final class BalancerServer implements AutoCloseable {
       Network network,
       PrometheusMeterRegistry registry,
       Deque<Runnable> closers) {
+    // Mass deletions, such as flushes and deletes by prefix, are also reported to the nodes.
     DeletionReporter reporter =
         new DeletionReporter(network, () -> router.layout().memberAddresses());
     closers.push(reporter::close);

@@ -22,13 +22,21 @@ final class HealthMetrics {
 
   HealthMetrics(MeterRegistry registry) {
     addGauge(registry, "score", "Each node's health, from 0 to 100.", HealthSummary::score);
-    addGauge(registry, "degraded", "Whether a node is too unhealthy to be a leader.", hasState("degraded"));
+    addGauge(
+        registry,
+        "degraded",
+        "Whether a node is too unhealthy to be a leader.",
+        hasState("degraded"));
     addGauge(
         registry,
         "suspect",
         "Whether a node is unresponsive, but does not count as dead yet.",
         hasState("suspect"));
-    addGauge(registry, "dead", "Whether a node has been unresponsive long enough to count as dead.", hasState("dead"));
+    addGauge(
+        registry,
+        "dead",
+        "Whether a node has been unresponsive long enough to count as dead.",
+        hasState("dead"));
   }
 
   private static ToIntFunction<HealthSummary> hasState(String state) {

@@ -44,8 +44,7 @@ final class MemberLifecycle implements AutoCloseable {
     membership.onSwitch(change -> reportMasterSwitch(change, watch));
     GaugeWithCallback.builder()
         .name("flotilla_balancer_member_up")
-        .help(
-            "Whether a registered balancer holds its lease. Absent after a clean shutdown.")
+        .help("Whether a registered balancer holds its lease. Absent after a clean shutdown.")
         .labelNames("balancer")
         .callback(row ->
             membership.statuses().stream()
@@ -68,6 +67,10 @@ final class MemberLifecycle implements AutoCloseable {
         "The Sentinel master %s moved from %s to %s.".formatted(change.name(), from, to));
   }
 
+  /**
+   * Deregisters this balancer. If it was a Sentinel master, waits briefly so that the other
+   * Sentinels know the new master before this balancer's clients are disconnected.
+   */
   @Override
   public void close() {
     long timeout =

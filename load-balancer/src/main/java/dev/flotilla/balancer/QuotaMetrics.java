@@ -10,7 +10,8 @@ import java.util.function.ToDoubleFunction;
 
 /**
  * Exports the metrics of each quota (a storage limit on a key prefix). The values are cluster-wide,
- * so all balancers export the same values.
+ * so all balancers export the same values. An allowance is extra capacity that a quota was granted
+ * when an upgrade changed how sizes are counted.
  */
 final class QuotaMetrics {
   private final PrometheusRegistry registry;

@@ -38,7 +38,13 @@ public final class RequestMetrics implements RouterEvents {
   private final Map<Integer, GroupMeters> groups = new ConcurrentHashMap<>();
   private final MeterRegistry registry;
   private final Map<Op, Timer> durations;
+
+  /**
+   * The transaction counts by execution path (such as one-phase or two-phase commit) and by
+   * outcome.
+   */
   private final Map<TxnPath, Map<OutcomeCode, Counter>> transactions;
+
   private final Counter attempts;
   private final Counter queued;
 
@@ -48,7 +54,8 @@ public final class RequestMetrics implements RouterEvents {
     durations =
         meterPerOp(op ->
             Timer.builder("flotilla_balancer_request_duration")
-                .description("Time from a request's arrival at the router to its response, including retries.")
+                .description(
+                    "Time from a request's arrival at the router to its response, including retries.")
                 .tag("op", op.text())
                 .serviceLevelObjectives(BUCKETS)
                 .register(registry));
@@ -203,7 +210,8 @@ public final class RequestMetrics implements RouterEvents {
 
   private void count(Op op, GroupAnswer response) {
     if (!durations.containsKey(op)) {
-      // Batches and transaction steps are counted through their writes or their transaction.
+      // Batches and the internal requests of a transaction have no meters. Their individual writes,
+      // or the whole transaction, are counted instead.
       return;
     }
     increment(

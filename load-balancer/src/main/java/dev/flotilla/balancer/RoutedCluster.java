@@ -51,6 +51,7 @@ record RoutedCluster(
 
   @Override
   public SourceCheckpoint checkpoint() throws SourceException {
+    // The 0 means that no particular node is preferred.
     return source.checkpoint(group, 0);
   }
 

@@ -9,7 +9,8 @@ import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 
 /**
- * Exports the metrics of each site (data center). The values describe the whole cluster, as
+ * Exports the metrics of each site (a data center, identified by its nodes' zone). A site is listed
+ * if the placement setting {@code sites} names it. The values describe the whole cluster, as
  * observed by this balancer.
  */
 final class SiteMetrics {
@@ -33,7 +34,9 @@ final class SiteMetrics {
         site -> site.majorityOf().size());
     metrics.gauge("leaders", "Groups whose leader is in a site.", Site::leaders);
     metrics.gauge(
-        "listed", "Whether a zone with nodes is listed in the setting sites.", site -> site.listed() ? 1 : 0);
+        "listed",
+        "Whether a zone with nodes is listed in the setting sites.",
+        site -> site.listed() ? 1 : 0);
   }
 
   static void registerRoundTrips(

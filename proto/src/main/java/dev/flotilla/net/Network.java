@@ -225,7 +225,10 @@ public final class Network implements AutoCloseable {
     return pinned == null ? loops.next() : pinned;
   }
 
-  /** The calling thread's event loop, or {@link #nextLoop} for other threads. */
+  /**
+   * Returns the calling thread's event loop, or any of the loops for other threads, even if this
+   * view is pinned.
+   */
   public EventLoop currentLoop() {
     for (EventExecutor executor : loops) {
       if (executor.inEventLoop() && executor instanceof EventLoop loop) {

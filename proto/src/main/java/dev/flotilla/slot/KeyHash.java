@@ -3,8 +3,9 @@ package dev.flotilla.slot;
 import com.google.protobuf.ByteString;
 
 /**
- * The 64-bit hash that identifies a key in the cache invalidations and access reports that nodes
- * and balancers exchange. Both sides must agree on the function, so it must never change.
+ * The 64-bit hash that identifies a key when nodes invalidate the balancers' read caches, and when
+ * balancers report which keys were accessed. Both sides must agree on the function, so it must
+ * never change.
  */
 public final class KeyHash {
   private static final long FNV_OFFSET = 0xcbf29ce484222325L;

@@ -30,7 +30,8 @@ public interface BackupHandler {
   int MAX_PAGE_BYTES = 4 << 20;
 
   /**
-   * A replica's view of its group's clock.
+   * A replica's view of its group's clock, the replicated wall-clock time with which the leader
+   * timestamps entries.
    *
    * @param millis the time in milliseconds since 1970
    * @param leads whether the replica is the leader. A follower's time may be behind

@@ -37,13 +37,18 @@ public final class GroupMetrics {
   /** Whether committed entries wait for disk space. */
   public final AtomicBoolean waitsForSpace = new AtomicBoolean();
 
+  /** The time from proposing an entry until it is committed. */
   public final DurationStat commit = new DurationStat();
 
   /** The duration of each call of the state machine's {@code apply} method. */
   public final DurationStat apply = new DurationStat();
 
+  /** The duration of each flush of the state machine to disk. */
   public final DurationStat flush = new DurationStat();
+
   public final DurationStat checkpoint = new DurationStat();
+
+  /** The duration of each installation of a snapshot. */
   public final DurationStat install = new DurationStat();
 
   private final IntSupplier pendingRequests;

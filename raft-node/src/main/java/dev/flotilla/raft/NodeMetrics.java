@@ -8,9 +8,12 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /** A node's counters and gauges. Written by the node, read by any thread. */
 public final class NodeMetrics {
+  /** The time that the node's event loop has spent working. */
   public final AtomicLong busyNanos = new AtomicLong();
 
+  /** The time during which at least one state machine was working. */
   public final AtomicLong applierBusyNanos = new AtomicLong();
+
   public final AtomicLong requestsReceived = new AtomicLong();
 
   /** Requests refused because the queue was full. */

@@ -26,11 +26,12 @@ public interface NodeProvider {
 
     CompletableFuture<Boolean> openReplica(ReplicaSpec spec);
 
-    /** Bootstraps a replica from an uploaded initial state. */
+    /** Bootstraps ("founds") a replica from an uploaded initial state. */
     default CompletableFuture<Boolean> foundReplica(ReplicaSpec spec) {
       return CompletableFuture.failedFuture(new UnsupportedOperationException());
     }
 
+    /** Returns whether no replica of this node has ever been part of a running group. */
     default boolean isEmpty() {
       return false;
     }
@@ -41,16 +42,25 @@ public interface NodeProvider {
      */
     CompletableFuture<Boolean> deleteReplica(int group, long incarnation);
 
+    /**
+     * Copies a replica's state and, unless {@code stateOnly}, its log, for recovering a group that
+     * has lost its majority.
+     */
     default CompletableFuture<ReplicaCopy> copyReplica(int group, boolean stateOnly) {
       return CompletableFuture.failedFuture(new UnsupportedOperationException());
     }
 
+    /**
+     * Makes a permanent copy of a replica and deletes the replica, unless it has changed since
+     * {@code expectedCopy} was taken.
+     */
     default CompletableFuture<ReplicaCopy> stopReplica(ReplicaCopy expectedCopy) {
       return CompletableFuture.failedFuture(new UnsupportedOperationException());
     }
 
     SortedSet<Integer> storedGroups();
 
+    /** Sets the addresses of the nodes that joined after this node was configured. */
     void setRegisteredAddresses(Map<Integer, String> addresses);
 
     CompletableFuture<Void> bootstrapRequested();

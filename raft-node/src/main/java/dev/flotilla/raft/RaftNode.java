@@ -126,9 +126,10 @@ public final class RaftNode implements AutoCloseable {
 
   /**
    * Opens a replica while the node is running, from its disk or else as a new replica. The caller
-   * should pass the spec to {@link #start} on later starts. If the group is declared new, an open
-   * replica that has received nothing from the group bootstraps it. A node that has deleted a
-   * replica of the group can only join the group, and never bootstraps it.
+   * should pass the spec to {@link #start} on later starts. If the spec declares that the group
+   * does not exist yet ({@link ReplicaSpec#isNew}), an open replica that has received nothing from
+   * the group bootstraps it. A node that has deleted a replica of the group can only join the
+   * group, and never bootstraps it.
    *
    * @return a future that completes once the replica is durable, or with false if the replica is
    *     already open or is being opened or deleted. Continuations run on the node's threads and

@@ -13,7 +13,11 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** Generates simulation scenarios in which a cluster is backed up while its slots migrate. */
+/**
+ * Generates simulation scenarios in which a cluster is backed up while its slots migrate. The
+ * cluster has both kinds of store: sharded groups, and etcd-style groups for the metadata and one
+ * keyspace.
+ */
 public final class BackupScenarios {
   private static final int REPLICAS = 3;
 
@@ -42,6 +46,8 @@ public final class BackupScenarios {
     List<Fault> faults =
         new FaultPlanner(random.split(), topology, Scenarios.FIRST_FAULT_MILLIS, chaosMillis)
             .generateForControlPlane(profile.faults);
+    // Pause a slot migration at some of its steps while the backup takes a consistent cut (one log
+    // position per group).
     for (MoveStep step : MoveStep.values()) {
       if (random.nextInt(3) == 0) {
         faults.addFirst(

@@ -12,6 +12,10 @@ import java.util.SplittableRandom;
  * balancers to the scenarios of other profiles.
  */
 final class CacheScenarios {
+  /**
+   * The scenario families that get caches: random subsets of the faults ({@code SWARM}, with double
+   * weight), slot migrations ({@code ELASTIC}), transactions and Redis commands.
+   */
   private static final List<Profile> BASE_PROFILES =
       List.of(Profile.SWARM, Profile.SWARM, Profile.ELASTIC, Profile.TRANSACTIONS, Profile.REDIS);
 

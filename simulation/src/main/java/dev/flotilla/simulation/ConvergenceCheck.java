@@ -50,6 +50,7 @@ record ConvergenceCheck(World world, Workload workload, @Nullable SimulatedContr
       return;
     }
     Membership membership = leader.membership();
+    // The promote flag marks a learner that is still to become a voter.
     if (membership.isJoint() || membership.members().values().stream().anyMatch(Member::promote)) {
       unmet.add("g%d is between two memberships: %s".formatted(group, leader));
     }

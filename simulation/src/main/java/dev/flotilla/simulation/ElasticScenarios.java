@@ -45,8 +45,10 @@ final class ElasticScenarios {
         Scenarios.raft(random.split()),
         new WalOptions(64 << 10, 16 << 10),
         limits(random.split()),
+        // Arguments: chunk size, chunks in flight, no rate limit, and stall timeout.
         new SnapshotExchange.Options(
             8 << 10 << random.nextInt(3), 1 + random.nextInt(6), 0, 300_000_000L),
+        // Clock drift in ppm, maximum scheduling delay in ns, and restart delay in ms.
         random.nextInt(3) * 100,
         (1L << random.nextInt(8)) * 10_000,
         100 + random.nextInt(1_500));
@@ -59,6 +61,7 @@ final class ElasticScenarios {
       groups.add(3);
     }
     if (random.nextInt(3) == 0) {
+      // Add an etcd-compatible group besides the metadata group and the sharded ones.
       groups.add(Topology.KEYSPACE);
     }
     TreeMap<Integer, SortedSet<Integer>> membersByGroup = new TreeMap<>();
@@ -73,6 +76,8 @@ final class ElasticScenarios {
   }
 
   private static NodeOptions.Limits limits(SplittableRandom random) {
+    // Arguments: queued bytes and requests, queued bytes from peers, entry size, the bytes and
+    // entries that trigger log compaction, log bytes kept, WAL size, timeout and disk reserve.
     return new NodeOptions.Limits(
         1 << 20,
         64 << random.nextInt(3),
@@ -88,6 +93,9 @@ final class ElasticScenarios {
 
   /** Generates a workload with enough keys that most slot migrations transfer some. */
   private static WorkloadPlan workload(SplittableRandom random) {
+    // Arguments: clients, operations per client, keys and think time; the percentages of reads,
+    // conditional writes, clients that number their own requests, lease reads and expiring keys;
+    // and the deduplication window.
     return new WorkloadPlan(
         2 + random.nextInt(4),
         400,

@@ -9,6 +9,8 @@ import java.util.stream.Collectors;
 /**
  * Prints a failed simulation run: the violation, the scenario, the last events and the command that
  * replays the run.
+ *
+ * @param profile the family of scenarios from which the run was generated
  */
 record FailureReport(RunResult result, Scenarios.Profile profile, Set<Fault.Kind> excludedFaults) {
   private static final int LAST_ROWS = 200;

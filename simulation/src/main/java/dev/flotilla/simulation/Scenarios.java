@@ -97,6 +97,7 @@ public final class Scenarios {
             .generate(profile.faults);
     RaftOptions raft = raft(random.split());
     NodeOptions.Limits limits = limits(random.split());
+    // Arguments: chunk size, chunks in flight, no rate limit, and stall timeout.
     SnapshotExchange.Options snapshots =
         new SnapshotExchange.Options(
             64 << random.nextInt(5), 1 + random.nextInt(6), 0, 300 * MILLIS);
@@ -108,6 +109,7 @@ public final class Scenarios {
             new WalOptions(4 << 10, 1 << 10),
             limits,
             snapshots,
+            // Clock drift in ppm, maximum scheduling delay in ns, and restart delay in ms.
             random.nextInt(3) * 10_000,
             (1L << random.nextInt(10)) * 10_000,
             100 + random.nextInt(1_500));
@@ -143,6 +145,8 @@ public final class Scenarios {
 
   static RaftOptions raft(SplittableRandom random) {
     RaftOptions defaults = RaftOptions.DEFAULT;
+    // The random arguments are the append size, the bytes and appends in flight, the uncommitted
+    // and cached bytes, and whether lease reads and quiescence are enabled.
     return new RaftOptions(
         defaults.heartbeatNanos(),
         defaults.electionTimeoutMinNanos(),
@@ -160,6 +164,8 @@ public final class Scenarios {
   }
 
   private static NodeOptions.Limits limits(SplittableRandom random) {
+    // Arguments: queued bytes and requests, queued bytes from peers, entry size, the bytes and
+    // entries that trigger log compaction, log bytes kept, WAL size, timeout and disk reserve.
     return new NodeOptions.Limits(
         16 << 10 << random.nextInt(4),
         8 << random.nextInt(5),
@@ -177,6 +183,8 @@ public final class Scenarios {
     if (!profile.unreliableLinks) {
       return LinkConditions.RELIABLE;
     }
+    // Arguments: delay and jitter; the rates of lost, duplicated, replayed and slow messages; the
+    // extra delay of slow messages; and whether delivery is in order.
     return new LinkConditions(
         50_000L << random.nextInt(6),
         50_000L << random.nextInt(9),
@@ -194,6 +202,9 @@ public final class Scenarios {
   }
 
   private static WorkloadPlan workload(SplittableRandom random) {
+    // Arguments: clients, operations per client, keys and think time; the percentages of reads,
+    // conditional writes, clients that number their own requests, lease reads and expiring keys;
+    // and the deduplication window.
     return new WorkloadPlan(
         1 + random.nextInt(8),
         40 + random.nextInt(400),
@@ -207,7 +218,10 @@ public final class Scenarios {
         1 << random.nextInt(4));
   }
 
-  /** A family of scenarios, which selects the state machine type and the allowed faults. */
+  /**
+   * A family of scenarios, which selects the state machine type (the sharded {@code KV} store, the
+   * etcd-compatible {@code MVCC} store, or both) and the allowed faults.
+   */
   public enum Profile {
     /** Swarm testing of the sharded store: each run enables a random subset of the fault kinds. */
     SWARM(Store.KV, EnumSet.allOf(Fault.Kind.class), true),
@@ -231,8 +245,8 @@ public final class Scenarios {
      */
     PLACEMENT(Store.BOTH, placementFaults(), true),
     /**
-     * Backups during slot migrations. Replicas are not relocated, because each carries its group's
-     * clock, which faults set ahead.
+     * Backups during slot migrations. Faults set some groups' replicated clocks ahead, and a
+     * relocated replica would carry that time along, so replicas are not relocated.
      */
     BACKUP(Store.BOTH, backupFaults(), true),
     /** Like {@link #ELASTIC}, with batched writes. */
@@ -278,7 +292,13 @@ public final class Scenarios {
       this.unreliableLinks = unreliableLinks;
     }
 
-    /** Returns the fault kinds from {@code first} to {@code last}, except for the given ones. */
+    /**
+     * Returns the fault kinds that are declared from {@code first} to {@code last}, except for the
+     * given ones. {@code MEMBERS} is a manual membership change, {@code TRANSFER} a leadership
+     * transfer, and {@code WALL_JUMP} a jump of a wall clock. The {@code STEP} faults hit the steps
+     * of a slot migration, and {@code SATURATED_SLOT} floods a migrating slot with writes. {@code
+     * TROUBLE} means dropped, delayed or repeated requests.
+     */
     private static Set<Fault.Kind> kinds(
         Fault.Kind first, Fault.Kind last, Fault.Kind... excluded) {
       Set<Fault.Kind> kinds = EnumSet.range(first, last);
@@ -301,8 +321,9 @@ public final class Scenarios {
     }
 
     /**
-     * Returns the fault kinds of multi-site runs. Losses of single disks and manual membership
-     * changes are excluded, because both can give one site a majority of a group's voters.
+     * Returns the fault kinds of multi-site runs, including a long cooldown between automatic
+     * placement changes. Losses of single disks and manual membership changes are excluded, because
+     * both can give one site a majority of a group's voters.
      */
     private static Set<Fault.Kind> siteFaults() {
       Set<Fault.Kind> kinds = kinds(Fault.Kind.LONG_COOLDOWN, Fault.Kind.SITE_SLOW);
@@ -321,6 +342,11 @@ public final class Scenarios {
       return kinds;
     }
 
+    /**
+     * Returns the fault kinds of placement runs, which include the permanent loss of a machine
+     * ({@code DEATH}), rebalancing by data size, and a second driver (a competing instance of the
+     * cluster's control loop).
+     */
     private static Set<Fault.Kind> placementFaults() {
       Set<Fault.Kind> kinds =
           kinds(Fault.Kind.KILL, Fault.Kind.TRANSFER, Fault.Kind.MEMBERS, Fault.Kind.WALL_JUMP);

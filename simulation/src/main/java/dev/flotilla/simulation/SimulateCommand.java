@@ -62,6 +62,10 @@ public final class SimulateCommand implements Callable<Integer> {
       description = "Run for this many minutes, ignoring --seeds.")
   private int minutes;
 
+  /**
+   * The family of scenarios. By default, each run enables a random subset of the fault kinds (swarm
+   * testing).
+   */
   @Option(
       names = "--profile",
       description = "Fault profile: ${COMPLETION-CANDIDATES} (default: ${DEFAULT-VALUE}).")
@@ -89,7 +93,9 @@ public final class SimulateCommand implements Callable<Integer> {
       description = "Shows this help.")
   private boolean help;
 
+  /** Counts how often the runs reached each noteworthy situation (coverage mark). */
   private final CoverageMarks marks = new CoverageMarks();
+
   private long completedRuns;
   private long virtualNanos;
   private long operations;

@@ -21,7 +21,12 @@ import dev.flotilla.simulation.world.World;
 import dev.flotilla.slot.SlotRange;
 import java.util.concurrent.Executor;
 
-/** Opens the production state machines of a simulation run on an in-memory storage engine. */
+/**
+ * Opens the production state machines of a simulation run on an in-memory storage engine: the
+ * sharded {@code KV} store or the etcd-compatible {@code MVCC} store. Each random choice draws from
+ * a separate stream, identified by an arbitrary number. The session window is the number of
+ * responses kept per client to deduplicate retries.
+ */
 final class SimulatedStateMachines implements World.StateMachineFactory {
   private static final long HOUR_MILLIS = 3_600_000L;
 
@@ -92,8 +97,9 @@ final class SimulatedStateMachines implements World.StateMachineFactory {
   }
 
   /**
-   * Returns how many changed keys a replica remembers for cache invalidation. Runs with caches use
-   * a small number, so that a paused balancer can fall behind the start of the log.
+   * Returns the capacity of a replica's log of changed keys, from which balancers invalidate their
+   * read caches. Runs with caches use a small log, so that a paused balancer can fall behind its
+   * start.
    */
   private int invalidationLogCapacity() {
     if (!scenario.features().contains(Scenario.Feature.CACHES)) {
@@ -102,6 +108,10 @@ final class SimulatedStateMachines implements World.StateMachineFactory {
     return 8 << (2 * DeterministicRandom.below(random.longAt(81, 0), 3));
   }
 
+  /**
+   * Opens an engine behind a write-back cache. Keys with a two-byte prefix of at least {@code
+   * scannedPrefix} need fast range scans.
+   */
   private KvEngine engine(Host host, String directory, int scannedPrefix) {
     return new WriteBackEngine(
         new InMemoryEngine(host.disk(), directory, memtableBytes()),

@@ -62,6 +62,11 @@ public final class Simulation {
   private static final long FINAL_CATCH_UP_NANOS = 5_000 * NANOS_PER_MILLI;
 
   private static final long POLL_NANOS = 50 * NANOS_PER_MILLI;
+
+  /**
+   * The time without a leader after which a coverage mark (a counter of noteworthy situations) is
+   * hit.
+   */
   private static final long LEADERLESS_NANOS = 3_000 * NANOS_PER_MILLI;
 
   /** The number of events after which a run is assumed not to terminate. */
@@ -98,6 +103,8 @@ public final class Simulation {
       workload.addCacheReaders();
     }
     ControlFaults controlFaults = null;
+    // An elastic cluster has a control plane, which adds groups and migrates ("moves") slots. Its
+    // optional planner places replicas and leaders.
     if (workload instanceof ElasticWorkload elastic) {
       if (scenario.features().contains(Scenario.Feature.BATCHES)) {
         elastic.sendBatches();

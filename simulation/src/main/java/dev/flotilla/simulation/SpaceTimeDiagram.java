@@ -17,7 +17,7 @@ import java.util.TreeSet;
 final class SpaceTimeDiagram {
   private static final int COLUMN_WIDTH = 22;
 
-  /** Frequent events that would clutter the diagram. */
+  /** The labels of the iterations of a node's threads, which would clutter the diagram. */
   private static final Set<String> OMITTED = new TreeSet<>(List.of("loop", "applier", "snapshots"));
 
   private final List<Trace.Event> events;
@@ -68,6 +68,11 @@ final class SpaceTimeDiagram {
     return rows;
   }
 
+  /**
+   * Formats an event, whose numbers {@code a}, {@code b} and {@code c} depend on its label. An
+   * upper-case label is a sent message: a snapshot's offer, chunk or progress with recipient and
+   * group, or a Raft message with recipient, term and group.
+   */
   private static String text(Trace.Event event) {
     return switch (event.label()) {
       case "state" -> "g%d term %d commit %d".formatted(event.c(), event.a(), event.b());

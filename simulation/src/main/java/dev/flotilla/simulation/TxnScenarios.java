@@ -23,7 +23,8 @@ public final class TxnScenarios {
   private TxnScenarios() {}
 
   /**
-   * Generates a scenario. One seed in four also has backups, and one in four has batched writes.
+   * Generates a scenario based on one with slot migrations ({@code ELASTIC}). One seed in four also
+   * has backups, and one in four has batched writes.
    */
   static Scenario generate(long seed, Scenario.Feature clients) {
     Scenario base =
@@ -44,6 +45,9 @@ public final class TxnScenarios {
                 base.chaosMillis())
             .generateForTransactions());
     faults.sort(Comparator.comparingInt(Fault::atMillis));
+    // Arguments: clients, operations per client, keys and think time; the percentages of reads,
+    // conditional writes, clients that number their own requests, lease reads and expiring keys;
+    // and the deduplication window.
     WorkloadPlan workload =
         new WorkloadPlan(
             1 + random.nextInt(3),
@@ -60,7 +64,7 @@ public final class TxnScenarios {
   }
 
   /**
-   * Returns the scenario with large jobs (Redis commands that run as multi-step transactions with
+   * Returns the scenario with large transactions (Redis commands that run in several steps with
    * two-phase locking), whose coordinators die and stall. Some seeds also enable caches or quotas.
    */
   static Scenario withLargeJobs(Scenario base) {
@@ -71,6 +75,8 @@ public final class TxnScenarios {
           new Fault(
               random.nextBoolean() ? Fault.Kind.COORDINATOR_DIES : Fault.Kind.COORDINATOR_STALLS,
               random.nextInt(Scenarios.FIRST_FAULT_MILLIS, base.chaosMillis()),
+              // The duration, followed by the node, the group and the step at which the fault
+              // occurs.
               50 << random.nextInt(7),
               0,
               1,
@@ -116,6 +122,7 @@ public final class TxnScenarios {
         limits.maxEntryBytes(),
         limits.compactBytes(),
         limits.compactEntries(),
+        // The amount of log that compaction retains for slow followers.
         limits.keepBytes(),
         limits.maxWalBytes(),
         limits.defaultTimeoutMillis(),

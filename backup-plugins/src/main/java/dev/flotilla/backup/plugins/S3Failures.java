@@ -24,7 +24,8 @@ import software.amazon.awssdk.services.s3.model.S3Exception;
 
 /**
  * Classifies the errors of Amazon S3 and of S3-compatible services, and translates them into
- * exceptions with advice for operators.
+ * exceptions with advice for operators. Errors that callers handle specially become a {@link
+ * TargetException} (a failure of the backup storage).
  */
 final class S3Failures {
   private static final int MAX_CAUSES = 16;

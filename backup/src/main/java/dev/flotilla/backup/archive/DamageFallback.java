@@ -72,7 +72,7 @@ public final class DamageFallback {
       return same.get();
     }
     // A time goal means the newest restorable cut up to that time, so an earlier cut may satisfy
-    // it.
+    // it. Select that cut by its label (its timestamp by the cluster's clock).
     Generation intact = generation.intact();
     if (goal instanceof RestoreGoal.Time
         && intact.ranges().stream().anyMatch(range -> range.contains(point.cut().getMillis()))) {
@@ -81,7 +81,10 @@ public final class DamageFallback {
     throw withAdvice(damage.get(), generation, point.cut().getMillis());
   }
 
-  /** Extends a cut with the writes up to the given time; see {@link RollForward#to}. */
+  /**
+   * Extends a cut with the writes up to the time at which the deletion of the keys under {@code
+   * prefix} began; see {@link RollForward#to}.
+   */
   public RestorePoint rollForward(RestorePoint cut, long millis, ByteString prefix)
       throws IOException {
     return RollForward.to(millis, prefix, cut, archive, generation(cut.generation()));

@@ -83,6 +83,10 @@ public record Generation(
     return backups.isEmpty() ? inventory.getCluster() : backups.getLast().getCluster();
   }
 
+  /**
+   * Returns whether the inventory was readable. A stored inventory always names the lease that its
+   * writers must hold.
+   */
   public boolean hasInventory() {
     return !inventory.getLease().isEmpty();
   }

@@ -16,9 +16,11 @@ import java.util.Optional;
 
 /**
  * Determines which generation in a target (backup storage location) is the current one. A
- * generation is a timeline of a cluster; each restore starts a new one. A label is the timestamp of
- * a restore point by its cluster's clock. Two clusters do not share a clock, so labels are compared
- * across generations only if release 0.3, which recorded no ancestry, wrote both.
+ * generation is a timeline of a cluster; each restore starts a new one. A generation holds backups,
+ * chains (gap-free runs of archived log) and an inventory (catalog) of both. A label is the
+ * timestamp of a cut (consistent restore point) by its cluster's clock. Two clusters do not share a
+ * clock, so labels are compared across generations only if release 0.3, which recorded no ancestry,
+ * wrote both.
  *
  * <p>A generation supersedes its ancestors and all other generations that the target held when it
  * began. The exception is a generation that was written to afterwards, because its cluster has kept
@@ -41,7 +43,10 @@ public final class Lineage {
     return new Lineage(List.copyOf(generations));
   }
 
-  /** Returns the recorded ancestry, or empty if release 0.3 started the generation. */
+  /**
+   * Returns the recorded ancestry ({@code Descent} in the storage format), or empty if release 0.3
+   * started the generation.
+   */
   public static Optional<Descent> ancestry(Generation generation) {
     return generation.inventory().hasDescent()
         ? Optional.of(generation.inventory().getDescent())
@@ -152,6 +157,10 @@ public final class Lineage {
         .orElseGet(() -> descends(later, earlier) || seemsToFollow(later, earlier));
   }
 
+  /**
+   * Infers the order of two generations from their labels and log indexes, if no ancestry relates
+   * them.
+   */
   private static boolean seemsToFollow(Generation later, Generation earlier) {
     if (later.backups().isEmpty() || earlier.backups().isEmpty()) {
       return false;
@@ -175,7 +184,10 @@ public final class Lineage {
         .isPresent();
   }
 
-  /** Returns how far {@code other} had been written when {@code later} began, if recorded. */
+  /**
+   * Returns how far {@code other} had been written when {@code later} began, if recorded. The
+   * ancestry's {@code found} list has the generations that the target held at that time.
+   */
   private static Optional<GenerationExtent> extentAtStartOf(Generation later, Generation other) {
     return ancestry(later).stream()
         .flatMap(descent -> descent.getFoundList().stream())
@@ -192,6 +204,8 @@ public final class Lineage {
    * shows that the cluster was rolled back. The record is stored in the metadata group, so it is
    * rolled back with the nodes' data directories. Only a lost history can have written after the
    * record's last writer lease expired.
+   *
+   * @param lease the name of the target's writer lease, under which the record lists the target
    */
   public static boolean isAheadOfRecord(Generation generation, BackupRecord record, String lease) {
     TargetRecord target = record.getTargetsMap().get(lease);

@@ -6,8 +6,9 @@ import java.util.List;
 
 /**
  * The stored segments of one chain, a run of archived log with consecutive sequence numbers. Each
- * segment covers a range of these numbers. During a merge of segments, or after an interrupted one,
- * two segments may cover the same number; the merged segment takes precedence.
+ * segment covers a range of these numbers, from its name's {@code first} to its {@code last}.
+ * During a merge of segments, or after an interrupted one, two segments may cover the same number;
+ * the merged segment takes precedence.
  *
  * @param segments the effective segments, in order and without overlap
  * @param replaced the segments that a merged segment covers completely

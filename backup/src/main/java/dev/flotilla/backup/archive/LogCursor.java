@@ -13,8 +13,8 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * Decodes one group's archived log from its checkpoint to an end position, and checks that no entry
- * is missing.
+ * Decodes one group's archived log from its checkpoint to its position in a cut (a restore point
+ * with one log position per group), and checks that no entry is missing.
  */
 final class LogCursor {
   private final CutPosition end;

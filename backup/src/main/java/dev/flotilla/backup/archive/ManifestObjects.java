@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Lists the objects that a backup's manifest references: chunks of checkpoint files, and log
- * entries.
+ * Lists the objects that a backup's manifest references: chunks of checkpoint files ({@code parts}
+ * in the manifest), and log entries.
  */
 public final class ManifestObjects {
   private ManifestObjects() {}

@@ -34,6 +34,10 @@ final class RecoveryLine {
   /** Limits the memory for entries and steps to about 50 MiB. */
   private static final int MAX_ITEMS = 400_000;
 
+  /**
+   * The phases of two-phase commit in causal order: lock the keys, record the decision, apply the
+   * decision to the locks, and delete the decision.
+   */
   private enum Phase {
     PREPARE,
     COMMIT,
@@ -95,8 +99,10 @@ final class RecoveryLine {
         }
       }
       case PREPARE -> addStep(command.getPrepare().getAttempt(), position, Phase.PREPARE);
+      // A large transaction locks its keys and stages its writes in several commands.
       case LARGE_STEP -> addStep(command.getLargeStep().getAttempt(), position, Phase.PREPARE);
       case COMMIT -> {
+        // A commit that lists no locks had no prepare phase.
         if (command.getCommit().getLocksCount() > 0) {
           addStep(command.getCommit().getAttempt(), position, Phase.COMMIT);
         }

@@ -67,6 +67,10 @@ final class RestorePointSelector {
     return point;
   }
 
+  /**
+   * Rejects a backup whose feature level (the cluster-wide format version) is too new for this
+   * release.
+   */
   private static void checkFeatureLevel(String generation, BackupManifest backup)
       throws ArchiveException {
     SegmentReader.checkFeatureLevel(
@@ -226,6 +230,7 @@ final class RestorePointSelector {
             .mapToLong(it -> it.name().lastCutMillis())
             .reduce(backup.getCut().getMillis(), Math::max);
     ArchivedCut.Builder end = ArchivedCut.newBuilder().setMillis(label);
+    // If labels were ahead of real time, give the end the same offset as the last such cut.
     Stream.concat(Stream.of(backup.getCut()), last.getCutsList().stream())
         .filter(cut -> CutTime.of(cut) < cut.getMillis())
         .forEach(cut -> end.setClockMillis(label - cut.getMillis() + CutTime.of(cut)));
@@ -236,7 +241,8 @@ final class RestorePointSelector {
   /**
    * Returns each group's last archived position. An archived log that is catching up may not have
    * reached the backup's cut. Such a log may lack a group that was added before that cut, and still
-   * contain a group that was removed before it.
+   * contain a group that was removed before it. A position has {@code added} set if its group was
+   * created during archiving.
    */
   private static Collection<CutPosition> endPositions(
       BackupManifest backup, LogSegment last, boolean hasLaterCut) {
@@ -274,13 +280,17 @@ final class RestorePointSelector {
         .orElseThrow();
   }
 
-  /** Returns the current generation. Throws if damage may be hiding a newer cut or generation. */
+  /**
+   * Returns the current generation. Throws if damage to a manifest, the log or the inventory (the
+   * catalog of what must exist) may be hiding a newer cut or generation.
+   */
   private Generation currentGeneration(List<Generation> generations) throws ArchiveException {
     Generation current = Lineage.of(generations).current();
     BackupManifest baseBackup = backupForNewestCut(current);
     List<ArchiveException> problems = new ArrayList<>();
     for (Generation generation : generations) {
       SortedSet<String> ids = generation.backupIds();
+      // The appended character excludes the base backup itself from the tail set.
       SortedSet<String> mayBeLater =
           Lineage.follows(generation, current) ? ids : ids.tailSet(baseBackup.getId() + "+");
       boolean laterBackup =

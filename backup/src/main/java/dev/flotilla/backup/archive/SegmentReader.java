@@ -9,13 +9,16 @@ import dev.flotilla.proto.archive.v1.LogSegment;
 import dev.flotilla.proto.level.Levels;
 import java.util.List;
 
-/** Reads archived log segments, tolerating concurrent merges by the backup service. */
+/**
+ * Reads archived log segments, tolerating concurrent merges by the backup service. Segments are
+ * stored by generation (timeline of the cluster) and chain (gap-free run of segments).
+ */
 final class SegmentReader {
   private SegmentReader() {}
 
   /**
    * Reads a segment, or the merged segment that has replaced it and therefore covers more of the
-   * log.
+   * log. A segment's name gives the first and last sequence number that it covers in its chain.
    */
   static LogSegment read(ObjectStore store, SegmentName name) throws ArchiveException {
     try {

@@ -63,6 +63,10 @@ public record StoredInventory(
     return Inventory.newBuilder().setCluster(cluster).build();
   }
 
+  /**
+   * Returns whether the content is only a marker. A real inventory also names the lease that its
+   * writers must hold.
+   */
   private static boolean isMarker(Inventory content) {
     return !content.getCluster().isEmpty() && content.getLease().isEmpty();
   }

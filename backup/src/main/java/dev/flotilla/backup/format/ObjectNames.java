@@ -23,10 +23,7 @@ public final class ObjectNames {
 
   private ObjectNames() {}
 
-  /**
-   * Returns the directory name of the generation with the given number in the cluster's backup
-   * record.
-   */
+  /** Returns the directory name of the generation with the given id. */
   public static String generation(long number) {
     return HexFormat.of().toHexDigits(number);
   }

@@ -26,7 +26,8 @@ import org.jspecify.annotations.Nullable;
 public final class ObjectStore {
   /**
    * A check that runs before each attempt to write or delete, so that no retry outlives the
-   * writer's lease.
+   * writer's lease. The check throws {@link SourceException} (a failure of the cluster being backed
+   * up) if the lease cannot be confirmed.
    */
   public interface LeaseCheck {
     void check() throws SourceException;

@@ -22,6 +22,7 @@ public record S3Settings(
     Route route,
     @Nullable ServerSideEncryption sse) {
 
+  /** Creates settings without a CA bundle, proxies or server-side encryption. */
   public S3Settings(
       String bucket,
       String prefix,

@@ -32,7 +32,8 @@ import java.util.function.Function;
  * archive must belong to the cluster's current generation (timeline; each restore starts a new
  * one), which is checked against the metadata group ({@code meta}).
  *
- * @param end the restore point at the end of the archived log
+ * @param end the restore point at the end of the archived log, with a {@link CutPosition} (last
+ *     entry) for each group
  * @param isExplicitGeneration whether the operator chose the generation with {@code --generation}
  */
 public record ArchivedLog(Archive archive, RestorePoint end, boolean isExplicitGeneration) {
@@ -113,6 +114,8 @@ public record ArchivedLog(Archive archive, RestorePoint end, boolean isExplicitG
 
   /**
    * Rejects an archive that extends beyond the state to which the metadata group was rolled back.
+   * The evidence is the backup record, in which that group tracks the progress of backups under the
+   * lease name that the archive's inventory (catalog) stores.
    */
   void requireNotAheadOfCluster(RecoveryPorts ports) throws IOException {
     if (isExplicitGeneration) {

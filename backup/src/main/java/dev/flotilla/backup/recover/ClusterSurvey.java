@@ -27,8 +27,8 @@ import java.util.TreeSet;
  *
  * @param state the newest cluster state that any node has seen, or the state read from the metadata
  *     group
- * @param inspections each responding node's cached cluster state and kept replica copies, by node
- *     id
+ * @param inspections each responding node's cached cluster state (its layout), and the replica
+ *     copies that it has kept from earlier recoveries, by node id
  * @param lost the nodes that the operator has declared permanently lost, in this run or earlier
  */
 record ClusterSurvey(
@@ -43,7 +43,12 @@ record ClusterSurvey(
    */
   private static final int MAX_ROUNDS = 4;
 
-  /** Queries all nodes, and refuses the recovery if a node declared lost responds. */
+  /**
+   * Queries all nodes. Refuses the recovery if a node declared lost responds, or if the feature
+   * level (the cluster-wide format version) is too low.
+   *
+   * @param ports the remote calls to the nodes
+   */
   static ClusterSurvey collect(RecoveryPorts ports, List<String> lostNames) throws IOException {
     SortedMap<Integer, String> addresses = new TreeMap<>();
     SortedMap<Integer, NodeStatus> statuses = new TreeMap<>();

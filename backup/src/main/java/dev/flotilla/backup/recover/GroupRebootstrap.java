@@ -32,6 +32,9 @@ import java.util.TreeMap;
  * Executes the steps of a recovery from quorum loss that change the cluster. Sends a seed (the
  * group's initial state) to the new voters, fences the old members in the metadata group ({@code
  * meta}), stops the surviving replicas, and bootstraps the group from the seed.
+ *
+ * @param ports the remote calls and the clock
+ * @param survey the state of the surviving nodes
  */
 record GroupRebootstrap(
     RecoveryPorts ports,
@@ -46,7 +49,8 @@ record GroupRebootstrap(
   private static final int MAX_LEADER_POLLS = 1_200;
 
   /**
-   * Returns the position at which the new log begins, above every known counter and term.
+   * Returns the position at which the new log begins, above every known term and counter (log
+   * index, revision or epoch).
    *
    * @param stateMillis the time of the replayed state
    * @param minFloor a lower bound for the index
@@ -77,6 +81,7 @@ record GroupRebootstrap(
   /**
    * Runs all steps.
    *
+   * @param source a description of where the state comes from, for operators
    * @param replicas the survivors' copies that the state was chosen from, by node id
    * @return the directories in which the survivors keep their old replicas
    */

@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * newest surviving log, and bootstraps the group again from the resulting state. The metadata group
  * ({@code meta}) must be available, or be recovered first.
  *
+ * @param ports the remote calls and the clock
  * @param archive the backup archive as an additional source of logs, or null to use none
  */
 public record GroupRecovery(
@@ -48,6 +49,8 @@ public record GroupRecovery(
     GroupSpec group = survey.group(request.group());
     QuorumStatus quorum = QuorumStatus.of(survey, group.getId());
     if (quorum.leader().isPresent()) {
+      // A metadata group that has a leader may still have lost its records of moves (slot
+      // migrations).
       Optional<RecoveryPlan> repair = isMeta ? LostMoveRepair.find(ports) : Optional.empty();
       if (repair.isPresent()) {
         return repair.get();
@@ -215,6 +218,7 @@ public record GroupRecovery(
             MetaInitialState.of(
                 ports, survey, group, replayed, survivingLogs, request.acceptOpenAccess());
       } else {
+        // Any other group is a keyspace, which serves etcd's API.
         state = KeyspaceInitialState.of(group, replayed, request.acceptEmpty());
       }
       describeSource();
@@ -266,7 +270,8 @@ public record GroupRecovery(
                 .formatted(survey.names(removed)));
       }
       if (survey.state().level() < Levels.V0_3) {
-        // The upgrade cannot be finalized first, because finalizing needs every member.
+        // The feature level (the cluster-wide format version) cannot be raised first, because
+        // finalizing an upgrade needs every member.
         description.add("The upgrade is not finalized. Afterwards no node may go back to 0.2.");
       }
       description.addAll(describeOtherGroups(survey, group));

@@ -41,6 +41,7 @@ record KeyspaceInitialState(@Nullable Replay replayed) implements InitialState {
   @Override
   public KvEngine build(AppliedPosition origin, List<Integer> initialVoters, KvEngine empty) {
     KvEngine engine = replayed == null ? empty : replayed.engine();
+    // Restart the log position and the revision at origin, and compact all earlier history.
     MvccRestore.rebase(engine, origin);
     return engine;
   }

@@ -22,9 +22,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Builds the state from which a sharded group restarts after a recovery from quorum loss. The state
- * has the slots that the metadata group assigns to it, because the surviving log may have missed a
- * move (slot migration). Slots that the log lacks are copied from the source of a committed move,
- * which deletes them only after the destination has served them.
+ * has the slots that the metadata group assigns to the group, because the surviving log may have
+ * missed a move (slot migration). Slots that the log lacks are copied from the source of a
+ * committed move, which deletes them only after the destination has served them.
  *
  * <p>All two-phase commit records are kept: locks, decisions, and the fences that reject late
  * steps. The other groups keep running, so only normal lock resolution can determine the outcome of
@@ -42,7 +42,10 @@ final class KvInitialState implements InitialState {
   private final GroupSpec group;
   private final ProgressMeter progress;
   private final @Nullable Replay replayed;
+
+  /** The offline group state that supplies each slot's records, indexed by slot. */
   private final @Nullable KvCopy[] sources = new @Nullable KvCopy[Slots.COUNT];
+
   private final List<KvCopy> copies = new ArrayList<>();
   private final List<String> notes = new ArrayList<>();
 
@@ -83,6 +86,7 @@ final class KvInitialState implements InitialState {
       }
     }
     initial.checkMissingSlots(acceptEmpty);
+    // Two-phase commits exist only from this feature level (cluster-wide format version) on.
     if (survey.state().level() >= Levels.V0_4
         && !QuorumStatus.of(survey, group.getId()).hasEveryWrite()) {
       initial.notes.add(PARTIAL_TRANSACTIONS_WARNING);
@@ -173,6 +177,7 @@ final class KvInitialState implements InitialState {
 
   @Override
   public KvEngine build(AppliedPosition origin, List<Integer> initialVoters, KvEngine empty) {
+    // A copy at epoch 0 was never assigned slots or settings.
     KvSettings settings =
         copies.stream()
             .filter(copy -> copy.epoch() > 0)
@@ -180,8 +185,9 @@ final class KvInitialState implements InitialState {
             .findFirst()
             .orElseGet(() -> KvSettings.of(state.settings()))
             .withValueLimitAtLeast(state.desiredValueLimit());
-    // A move's id is a revision of the metadata group, so passing the current revision makes all
-    // steps of earlier moves stale.
+    // Expiry times are shifted by 0. A move's id is a revision of the metadata group, so passing
+    // the current revision as the last move id makes the group reject the commands of all earlier
+    // moves.
     KvRestore restore =
         new KvRestore(
             origin,

@@ -20,8 +20,8 @@ final class LostMoveRepair implements RecoveryPlan {
   private static final int MAX_PASSES = 1_500;
 
   /**
-   * The correction derived from the groups' reports, and the metadata state whose table and moves
-   * were unchanged while the reports were collected.
+   * The correction derived from the groups' reports, and the metadata state whose slot table and
+   * moves were unchanged while the reports were collected.
    */
   private record Comparison(ClusterState state, TableCorrection.Result corrected) {
     boolean needsRepair() {

@@ -17,7 +17,7 @@ final class MetaChanges {
   /**
    * Returns a change that removes the lost nodes, and cancels the operations in progress on the
    * group's old members. The group's undecided moves (slot migrations) are aborted, because the old
-   * group may have finished copying one, which the control loop could still commit.
+   * group may have finished copying one, which the metadata group's leader could still commit.
    */
   static StateChange fence(ClusterState state, int group, Collection<Integer> lost) {
     StateChange change = new StateChange(state).requireUnchanged(StateKeys.SLOTS);
@@ -27,6 +27,7 @@ final class MetaChanges {
       }
     }
     GroupSpec spec = Objects.requireNonNull(state.specs().get(group));
+    // Clear the initial voters (founders) and any pending relocation of a replica.
     change.put(spec.toBuilder().clearFounders().clearReplicaMove().build());
     state
         .moves()

@@ -209,6 +209,7 @@ final class MetaInitialState implements InitialState {
   public KvEngine build(AppliedPosition origin, List<Integer> initialVoters, KvEngine empty)
       throws IOException {
     ClusterState corrected = MetaChanges.correct(layout, correctTable(origin.index())).result();
+    // Fencing removes the lost nodes, and cancels the operations on the group's old members.
     StateChange change = MetaChanges.fence(corrected, meta.getId(), survey.lost());
     Members.Builder members = Members.newBuilder().setTerm(origin.term()).setIndex(origin.index());
     for (int node : initialVoters) {
@@ -221,6 +222,7 @@ final class MetaInitialState implements InitialState {
     change.result().copy().entries().forEach((key, entry) -> keys.put(key, entry.value()));
     KvEngine engine = empty;
     if (replayed != null) {
+      // The new backup record keeps only the ids of the earlier backup timelines, as its ancestors.
       BackupRecords.serializedChildOf(MvccRestore.valueOf(replayed.engine(), BackupRecords.KEY))
           .ifPresent(record -> keys.put(BackupRecords.KEY, record));
       deleteOldRecords(replayed);

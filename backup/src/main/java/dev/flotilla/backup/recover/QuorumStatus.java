@@ -53,6 +53,8 @@ record QuorumStatus(
             .filter(replica -> replica.getValue().getRole() == Role.ROLE_LEADER)
             .max(Comparator.comparingLong(replica -> replica.getValue().getTerm()))
             .map(Map.Entry::getKey);
+    // Until the members' incarnations (random replica ids) are registered, an election needs all
+    // voters.
     boolean isFirstElection =
         replicas.values().stream()
             .flatMap(replica -> replica.getMembersList().stream())
@@ -63,7 +65,7 @@ record QuorumStatus(
             : isMajority(voters, MemberStatus::getLeaving, hasLog.and(canVote))
                 && isMajority(voters, MemberStatus::getArriving, hasLog.and(canVote));
     // Any half of the voters intersects every majority, including one that committed a membership
-    // change.
+    // change. A membership is settled if it is committed and not joint.
     boolean hasEveryWrite =
         newest.getMembershipSettled()
             && 2 * voters.stream().filter(canVote).count() >= voters.size();

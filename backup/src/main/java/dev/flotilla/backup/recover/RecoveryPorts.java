@@ -32,10 +32,18 @@ public interface RecoveryPorts {
    */
   SortedMap<Integer, NodeStatus> statuses(SortedMap<Integer, String> addresses);
 
+  /**
+   * Returns a node's cached cluster state, and the replica copies that it has kept from earlier
+   * recoveries.
+   */
   Inspection inspect(String address) throws IOException;
 
   SlotReport readSlots(String address, int group) throws IOException;
 
+  /**
+   * Makes a temporary copy of a replica on its node: a checkpoint and, unless {@code stateOnly},
+   * the log after it.
+   */
   ReplicaCopy copyReplica(String address, int group, boolean stateOnly) throws IOException;
 
   ByteString readCopy(String address, ReadCopyRequest request) throws IOException;
@@ -59,7 +67,10 @@ public interface RecoveryPorts {
   /** Reads the cluster state from the metadata group, linearizably. */
   ClusterState readMeta() throws IOException;
 
-  /** Reads the backup leases and progress that the metadata group stores. */
+  /**
+   * Reads the metadata group's record of backups: each storage location's writer lease and
+   * progress.
+   */
   BackupRecord readBackupRecord() throws IOException;
 
   /**

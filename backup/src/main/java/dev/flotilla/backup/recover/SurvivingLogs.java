@@ -103,7 +103,8 @@ final class SurvivingLogs implements AutoCloseable {
 
   /**
    * Replays the first of {@link #logs}. Timestamps never decrease along a log, so the archive is
-   * rejected as diverged if a survivor has a shorter log but a later timestamp.
+   * rejected as diverged if a survivor has a shorter log but a later timestamp. The check is
+   * skipped if the operator chose the archive's generation (timeline) explicitly.
    */
   Replay replayNewest(GroupSpec group, List<LogSource> logs) throws IOException {
     if (archive == null

@@ -19,7 +19,8 @@ import java.util.List;
 
 /**
  * A {@link LogSource} that downloads a surviving node's copy of its replica, for a recovery from
- * quorum loss.
+ * quorum loss. The copy consists of a checkpoint, whose position is {@code getState}, and all later
+ * log entries.
  */
 public record SurvivorLog(String description, ReplicaCopy copy, Reader reader)
     implements LogSource {

@@ -29,7 +29,7 @@ import java.util.stream.Stream;
  * has lost writes. In a move (slot migration) the source freezes the slots and the target becomes
  * ready; after the commit, the source releases the slots and the target activates them. A group is
  * <i>serving</i> if it has a leader, and <i>lost</i> if it has no majority. Every move that a group
- * waits for gets a decided record, so that the control loop finishes it:
+ * waits for gets a decided record, so that the metadata group's leader finishes it:
  *
  * <ul>
  *   <li>A decision that a node has seen is kept, because that node may still execute it.
@@ -227,6 +227,10 @@ final class TableCorrection {
     }
   }
 
+  /**
+   * Returns the move's record in the given phase, reconstructing it if necessary. A reconstructed
+   * commit lacks the digest of the copied records, so the source deletes them without verification.
+   */
   private Move moveRecord(MoveSide side, int source, int target, MovePhase phase) {
     return recordOf(side.getId())
         .filter(move -> move.getPhase() == phase)
@@ -280,7 +284,10 @@ final class TableCorrection {
                 "Start the nodes that are down, and repeat the command."));
   }
 
-  /** Returns the lost group that most likely received a slot that no serving group owns. */
+  /**
+   * Returns the lost group that most likely received a slot that no serving group owns. Prefers a
+   * group that was receiving the slot, and then the slot's owner once resharding is complete.
+   */
   private Optional<Integer> likelyLostOwnerOf(int slot, int from) {
     return lost.stream()
         .filter(it -> it.group() != from)
@@ -317,8 +324,8 @@ final class TableCorrection {
   }
 
   /**
-   * Builds the corrected table. Each group's epoch must be one that the group will reach, because
-   * key listings wait for it.
+   * Builds the corrected table. Each group's epoch (slot assignment version) must be one that the
+   * group will reach, because key listings wait for it.
    */
   private ClusterLayout table(SortedMap<Integer, Move> moves, BitSet reassigned) {
     SortedMap<Integer, GroupEpoch> epochs = new TreeMap<>();

@@ -54,7 +54,8 @@ public final class Replay implements AutoCloseable {
     this.name = name;
     this.kind = kind;
     engine = workspace.newEngine("replayed/" + group);
-    // The options do not matter here, because they only affect what a leader proposes.
+    // The options do not matter here, because they only affect what a leader proposes. Nothing
+    // watches a replay, so the change history gets 0 bytes.
     machine =
         isKv()
             ? new KvStateMachine(engine, KvOptions.unassigned(), 0)
@@ -71,8 +72,9 @@ public final class Replay implements AutoCloseable {
   }
 
   /**
-   * Starts saving the records of slots that migrate to another group. If the groups' logs end at
-   * different instants, the destination's log may lack the arrival of those slots.
+   * Starts saving the records of slots that migrate to another group. A migration freezes the
+   * slots, and then releases them for deletion. If the groups' logs end at different instants, the
+   * destination's log may lack the arrival of those slots.
    */
   public void keepDepartedSlots() {
     keepsDeparted = isKv();

@@ -12,7 +12,11 @@ import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** The state machines of a backup's groups, replayed up to a restore point. */
+/**
+ * The state machines of a backup's groups, replayed up to a restore point. The point has a {@link
+ * CutPosition} (last log entry) for each group, and is consistent if all positions are from the
+ * same instant.
+ */
 public final class ReplayedGroups implements AutoCloseable {
   private static final String DOWNLOAD_DIRECTORY = "download";
 
@@ -75,6 +79,8 @@ public final class ReplayedGroups implements AutoCloseable {
       replay.requireHash(group.getStateHash());
     }
     if (!isConsistentPoint) {
+      // Keep the slots that migrate away, because the destination's log may end before their
+      // arrival.
       replay.keepDepartedSlots();
     }
   }

@@ -67,7 +67,7 @@ public final class ArchiveSource implements RestoreSource {
 
   /**
    * Advances the restore point from the selected cut to the time at which the deletion of a key
-   * prefix began.
+   * prefix began, so that an undelete recovers the last writes before it.
    */
   public void rollForward(long millis, ByteString prefix) throws IOException {
     point = fallback.rollForward(point, millis, prefix);

@@ -54,6 +54,7 @@ public final class BackupKeys implements AutoCloseable {
   }
 
   private void resolve(SlotSources sources, ProgressMeter progress) {
+    // The two-phase commit decisions that were recorded at the backup's restore point.
     CutDecisions decisions = CutDecisions.of(sources::of);
     AppliedPosition origin = new AppliedPosition(sources.highestCounter() + 1, 1);
     BitSet remaining = new BitSet();
@@ -80,6 +81,8 @@ public final class BackupKeys implements AutoCloseable {
   private static KvRestore restoreOf(BitSet slots, AppliedPosition origin) {
     List<SlotRange> ranges =
         slots.stream().mapToObj(slot -> new SlotRange(slot, slot + 1)).toList();
+    // The zeros mean that expiry times are not shifted, and that no migration id is marked as
+    // outdated.
     return new KvRestore(origin, origin.index(), KvSettings.DEFAULT, ranges, 0, 0);
   }
 

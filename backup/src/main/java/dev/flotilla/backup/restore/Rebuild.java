@@ -71,8 +71,13 @@ public final class Rebuild {
   private final Workspace workspace;
   private final ProgressMeter progress;
   private final SlotSources slots;
+
+  /** The two-phase commit decisions that were recorded at the restore point. */
   private final CutDecisions decisions;
+
+  /** The position at which the logs of the new groups begin. */
   private final AppliedPosition origin;
+
   private final KvSettings settings;
   private final List<RestoredCluster.Group> built = new ArrayList<>();
   private final List<KvEngine> opened = new ArrayList<>();
@@ -122,7 +127,7 @@ public final class Rebuild {
   /**
    * Builds a cluster from keys that have no groups yet, such as those of RDB files.
    *
-   * @param duplicates see {@link KvBulkLoad#build}
+   * @param duplicates receives each key that was replaced by a later key with the same name
    */
   public static RestoredCluster ofKeys(
       Loader keys,
@@ -225,10 +230,12 @@ public final class Rebuild {
     KvEngine engine = newEngine(meta);
     SortedMap<String, ByteString> keys =
         RestoredMeta.keys(initialState, origin, options.generation(), settings, access);
+    // The new backup record keeps only the ids of the earlier timelines, as its ancestors.
     BackupRecords.serializedChildOf(readOldMeta(BackupRecords.KEY))
         .ifPresent(record -> keys.put(BackupRecords.KEY, record));
     readOldMeta(StateKeys.QUOTAS).ifPresent(quotas -> keys.put(StateKeys.QUOTAS, quotas));
     MvccRestore.rebase(engine, origin, keys);
+    // The metadata group counts as 0 keys and 0 bytes of restored data.
     built.add(new RestoredCluster.Group(meta, engine, 0, 0));
     progress.end();
     return new RestoredCluster(origin, options.generation(), built, access, expiredKeys);
@@ -267,6 +274,8 @@ public final class Rebuild {
   private void buildKv(GroupLayout group, GroupFiller filler) throws IOException {
     long nowMillis = options.nowMicros() / MICROS_PER_MILLI;
     long shiftMillis = options.shiftTtl() ? Math.max(0, nowMillis - options.stateMillis()) : 0;
+    // The first log index also serves as the slot table's epoch. The id of the last migration is 0
+    // (none).
     KvRestore restore =
         new KvRestore(
             origin,

@@ -105,6 +105,10 @@ public final class RestoreTarget {
     return Optional.of(pending);
   }
 
+  /**
+   * Returns the group's seed, if the node has received it completely (sealed) or has already
+   * bootstrapped a replica from it (founded).
+   */
   private static Optional<Seed> seedIn(SeedList list, GroupLayout group, long generation) {
     return Stream.concat(list.getSealedList().stream(), list.getFoundedList().stream())
         .filter(seed -> seed.getGroup() == group.getId())

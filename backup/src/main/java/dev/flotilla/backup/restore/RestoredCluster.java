@@ -17,9 +17,11 @@ import java.util.List;
  * The initial states of a restored cluster's groups. Some engines belong to the replays of the
  * backup, which must stay open.
  *
- * @param origin the log position of every state, whose index is the {@link CounterFloor}
+ * @param origin the log position of every state, whose index exceeds all indexes and revisions of
+ *     the old cluster
  * @param generation the random id of the new cluster's timeline
  * @param groups the groups, with the metadata group last
+ * @param access the restored users and roles
  * @param expiredKeys the number of sharded keys whose TTL has already expired
  */
 public record RestoredCluster(

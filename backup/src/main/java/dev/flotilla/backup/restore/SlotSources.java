@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
  * Finds the newest copy of each slot among the replayed groups of a backup. During a slot migration
  * two groups have a complete copy, and logs that end at different times may leave more copies. A
  * slot's revision migrates with the slot, so the copy with the highest revision is the newest. If
- * all logs end at the same instant, that copy is the owner's or is equal to it.
+ * all logs end at the same instant, that copy is the owner's or is equal to it. Besides a group's
+ * final state, the slots that departed (migrated away) during its replay count as copies.
  */
 final class SlotSources {
   private final Map<Replay, KvCopy> groups = new LinkedHashMap<>();

@@ -27,7 +27,10 @@ import java.util.concurrent.TimeUnit;
 public final class GrpcSeedNode implements SeedNode, AutoCloseable {
   private static final Duration CALL_TIMEOUT = Duration.ofMinutes(2);
 
-  /** The timeout for completing an upload, for which the node reads and syncs the whole state. */
+  /**
+   * The timeout for sealing (completing) an upload, for which the node reads and syncs the whole
+   * state.
+   */
   private static final Duration SEAL_TIMEOUT = Duration.ofHours(1);
 
   private final String name;
@@ -71,6 +74,7 @@ public final class GrpcSeedNode implements SeedNode, AutoCloseable {
 
   @Override
   public CompletableFuture<?> bootstrap(SeedId seed) {
+    // "Found" is the wire name for bootstrapping a replica.
     return call(RestoreGrpc.getFoundMethod(), seed, CALL_TIMEOUT);
   }
 

@@ -26,7 +26,7 @@ public interface SeedNode {
   /** Completes an upload: the node verifies the files and makes them durable. */
   CompletableFuture<?> seal(SeedId seed);
 
-  /** Starts the node's replica from a sealed seed. The RPC's name is {@code Found}. */
+  /** Starts the node's replica from a completely uploaded seed. The RPC's name is {@code Found}. */
   CompletableFuture<?> bootstrap(SeedId seed);
 
   CompletableFuture<?> discard(SeedId seed);

@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The backup service's decision at startup whether to continue the newest chain (gap-free run of
- * archived log segments) of an earlier run.
+ * archived log segments) of an earlier run. Segments contain cuts (consistent restore points),
+ * whose timestamps are called labels.
  *
  * @param end the end of that chain, in the local spool or in backup storage, or null if a new chain
  *     must begin
@@ -70,7 +71,8 @@ record ChainResumption(@Nullable ChainEnd end, String newestChain, String gapRea
       return new ChainResumption(null, chain, "the end of the archived log is missing");
     }
     // The reported progress is replicated state, so it is rolled back along with the nodes' data
-    // directories.
+    // directories. A run that was killed during its first backup has reported archived log
+    // positions, but no restorable time.
     boolean killedAtFirstBackup =
         reported.getRestorableMillis() <= WriterSession.NOTHING_RESTORABLE
             && reported.getArchivedCount() > 0;
@@ -80,6 +82,7 @@ record ChainResumption(@Nullable ChainEnd end, String newestChain, String gapRea
       return new ChainResumption(
           null, chain, "the cluster does not know the archive's newest cuts");
     }
+    // The last segment has the position at which each group's archived log ends.
     String object = last.get().objectName();
     try {
       byte[] content =

@@ -52,7 +52,7 @@ final class GenerationArchiver {
   private final ArchiveState state;
   private final LogCollector collector;
 
-  // These tasks run between backups, and their failures do not prevent backups.
+  // Pruning and merging run between backups, and their failures do not prevent backups.
   private final ServiceTask pruning;
   private final ServiceTask merging;
   private final Supplier<List<ServiceTask>> serviceTasks;
@@ -271,6 +271,7 @@ final class GenerationArchiver {
 
   private Duration prune() throws IOException {
     damageFoundByPruning = Map.of();
+    // This is not a dry run, and the start of the retention period is not reported.
     PruneResult pruned =
         new Pruner(session, progress, false).prune(retention, collector::newestChain, _ -> {});
     damageFoundByPruning = pruned.damage();
@@ -337,8 +338,9 @@ final class GenerationArchiver {
     }
 
     /**
-     * Records the chain in the manifest. Below feature level 5, a group that the chain lacks will
-     * end the chain. In that case the backup is standalone, and the next chain gets another backup.
+     * Records the chain in the manifest. Below the feature level of release 0.4, a group that the
+     * chain lacks will end the chain. In that case the backup is standalone, and the next chain
+     * gets another backup.
      */
     @Override
     public void attach(BackupManifest.Builder manifest) {

@@ -70,6 +70,7 @@ final class LogCollector {
   /**
    * Creates a collector.
    *
+   * @param session the connection to the cluster, and the generation (timeline) being archived
    * @param resumed the point at which an earlier run stopped, or null if its chain cannot be
    *     continued
    * @param newestChain the greatest chain name, or empty if there is no chain
@@ -184,7 +185,8 @@ final class LogCollector {
 
   /**
    * Adds the cut's new groups to the chain, from their first entry. A new group starts empty, and
-   * the nodes retain its whole log until a progress report mentions it.
+   * the nodes retain its whole log until the service first reports how far it has archived that
+   * group.
    */
   private void followAddedGroups(ArchivedCut cut, long sequence) {
     for (CutPosition at : cut.getPositionsList()) {

@@ -9,7 +9,8 @@ import java.time.Duration;
 /**
  * The backup service's retention period, extended so that a clock jump does not expire backups. On
  * a single machine the cluster and the service share a clock, and a forward jump looks like a gap
- * in the restorable times. A gap therefore counts as at most a tenth of the period.
+ * in the restorable times. A gap therefore counts as at most a tenth of the period. The times are
+ * those of one {@link Generation} (the stored backups and logs of one timeline of the cluster).
  */
 final class ServiceRetentionPeriod implements Pruner.RetentionPeriod {
   private static final int GAPS_PER_PERIOD = 10;

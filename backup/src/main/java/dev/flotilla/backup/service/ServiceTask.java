@@ -104,6 +104,10 @@ public final class ServiceTask {
     return pause.compareTo(maxBackoff) < 0 ? pause : maxBackoff;
   }
 
+  /**
+   * Returns whether the cluster being backed up (the source) has rejected the service, or has given
+   * its lease to another writer.
+   */
   private static boolean isFatal(IOException failure) {
     return failure instanceof SourceException cluster
         && (cluster.reason() == SourceException.Reason.LEASE_LOST

@@ -200,9 +200,8 @@ public final class DirectoryTarget implements Target {
             throw e;
           }
         });
-    var _ =
-        checkRootExists(); // Fails if the root was moved during the listing, which is then
-                           // incomplete.
+    // Fail if the root was moved during the listing, which is then incomplete.
+    var _ = checkRootExists();
     found.sort(Comparator.comparing(ObjectInfo::name));
     return found;
   }

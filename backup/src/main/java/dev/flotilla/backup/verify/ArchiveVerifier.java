@@ -159,7 +159,8 @@ public final class ArchiveVerifier {
   }
 
   /**
-   * Returns the restore point for a backup and its log, up to the next backup of the same chain.
+   * Returns the restore point for a backup and its log, up to the cut (consistent set of log
+   * positions) of the next backup of the same chain.
    */
   private RestorePoint pointOf(Generation generation, BackupManifest backup) throws IOException {
     Optional<BackupManifest> next =

@@ -31,9 +31,9 @@ import java.util.TreeMap;
 
 /**
  * Takes one backup into the current generation (timeline of the cluster). A backup consists of a
- * checkpoint of each group, a later cut (a consistent set of log positions, one per group), the log
- * between the two, and a manifest. The nodes must retain that log until it is copied, so it is
- * copied first; copying the checkpoints may then take hours.
+ * checkpoint of each group, a later cut (a consistent set of log positions, one per group, whose
+ * timestamp is called its label), the log between the two, and a manifest. The nodes must retain
+ * that log until it is copied, so it is copied first; copying the checkpoints may then take hours.
  */
 public final class BackupJob {
   /**
@@ -132,6 +132,8 @@ public final class BackupJob {
   private Result attempt() throws IOException {
     copying = false;
     Generation generation = session.read();
+    // Add whatever an interrupted writer has stored to the inventory (the catalog of backups and
+    // logs).
     session.completeInventory(generation);
     ObjectUpload upload = new ObjectUpload(session, generation, readBack);
     StartMarkers markers = new StartMarkers(session, generation);
@@ -141,6 +143,7 @@ public final class BackupJob {
       BackupManifest.Builder manifest;
       try {
         manifest = capture(generation, checkpoints, upload);
+        // The marker keeps pruning from deleting the files of an interrupted backup.
         markers.start(manifest.getId());
         copying = true;
         copyFiles(manifest, checkpoints, upload);
@@ -169,6 +172,11 @@ public final class BackupJob {
     return new Result(manifest, ManifestObjects.bytes(manifest), sent);
   }
 
+  /**
+   * Takes the checkpoints and the cut, and copies the log between them. The returned manifest also
+   * records the feature level (the cluster-wide format version) and the generation's ancestry
+   * (descent).
+   */
   private BackupManifest.Builder capture(
       Generation generation, Map<Integer, SourceCheckpoint> checkpoints, ObjectUpload upload)
       throws IOException {
@@ -291,6 +299,7 @@ public final class BackupJob {
     return objects;
   }
 
+  /** Uploads the checkpoints' files in parts of at most {@link #OBJECT_BYTES}. */
   private void copyFiles(
       BackupManifest.Builder manifest,
       Map<Integer, SourceCheckpoint> checkpoints,

@@ -7,7 +7,7 @@ import dev.flotilla.proto.source.v1.CutGroup;
 
 /**
  * Converts a cut (a consistent set of log positions, one per group) from the nodes' wire format to
- * the backup storage format.
+ * the backup storage format. The cut's label is its timestamp by the metadata group's clock.
  */
 public final class CutFormat {
   private CutFormat() {}

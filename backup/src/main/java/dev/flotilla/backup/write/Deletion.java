@@ -22,7 +22,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Executes the deletions of a pruning run in one generation (timeline of the cluster), and records
- * which succeeded and which the storage rejected.
+ * which succeeded and which the storage rejected. The archived log consists of chains (gap-free
+ * runs of segments), in which small segments are merged into larger ones.
  */
 final class Deletion {
   /**

@@ -14,7 +14,9 @@ import java.util.TreeSet;
 /**
  * Decides which backups of a generation (timeline of the cluster) have expired. A backup older than
  * the retention period expires only if it has a successor: a later backup that covers all its
- * restorable times within that period, and that has been read and verified.
+ * restorable times within that period, and that has been read and verified. A backup can restore
+ * the times from its cut (consistent restore point) to the end of its chain (the archived log that
+ * follows it).
  */
 final class Expiry {
   private final Generation generation;

@@ -22,7 +22,8 @@ import java.util.function.Consumer;
  * or a series of numbered objects plus a format marker under the unnumbered name.
  *
  * <p>The inventory also identifies its writer. This detects a writer that belongs to a clone of the
- * cluster, which the lease cannot exclude; the writer that started later wins. Thread-safe.
+ * cluster, which the writer lease in the cluster's metadata cannot exclude; the writer that started
+ * later wins. Thread-safe.
  */
 final class InventoryWriter {
   /**
@@ -172,8 +173,9 @@ final class InventoryWriter {
   }
 
   private void writeNumbered(Inventory next) throws IOException {
-    // A new generation gets the marker first. An existing one gets it last, so that the marker does
-    // not overwrite its only inventory.
+    // A new generation, which has no stored inventory and thus no lease name, gets the marker
+    // first. An existing one gets it last, so that the marker does not overwrite its only
+    // inventory.
     if (stored.getLease().isEmpty()) {
       writeMarker();
     }

@@ -12,6 +12,11 @@ import dev.flotilla.proto.source.v1.Cut;
  */
 final class NoLogArchive implements BackupJob.LogArchive {
   private final WriterSession session;
+
+  /**
+   * The report to the cluster. The nodes retain a group's log after its {@code archived} index, or
+   * all of the log if the group is not listed.
+   */
   private final ArchiveProgress.Builder progress = ArchiveProgress.newBuilder();
 
   NoLogArchive(WriterSession session) {

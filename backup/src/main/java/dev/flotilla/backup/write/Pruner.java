@@ -127,6 +127,7 @@ public final class Pruner {
     return dropGeneration(other);
   }
 
+  /** Returns the current time by the metadata group's clock. */
   private long clusterMillis() throws IOException {
     return session.source().record().getMetaMillis();
   }
@@ -178,8 +179,9 @@ public final class Pruner {
   }
 
   /**
-   * Returns whether another cluster appears to be writing {@code other}. A restored cluster may run
-   * alongside the original, which holds a separate lease.
+   * Returns whether another cluster appears to be writing {@code other}, judging by the time of its
+   * newest cut (consistent restore point). A restored cluster may run alongside the original, which
+   * holds a separate lease.
    */
   private boolean isStillWritten(Generation other, Generation current) {
     long newest = other.newestMillis();
@@ -188,6 +190,7 @@ public final class Pruner {
   }
 
   private PruneResult dropGeneration(Generation other) throws IOException {
+    // All backups expire. The empty strings below mean that no live chain or start marker is kept.
     SortedSet<String> all = other.backupIds();
     if (dryRun) {
       return dryRunResult(RetentionPlan.forExpired(other, all, "", ""), new TreeSet<>(), Map.of());
@@ -212,6 +215,7 @@ public final class Pruner {
       String liveChain,
       long clusterMillis)
       throws IOException {
+    // The start marker of an interrupted backup protects the objects that it has already uploaded.
     String marker = StartMarkers.pending(generation, clusterMillis).orElse("");
     Function<SortedSet<String>, RetentionPlan> planFor =
         ids -> {

@@ -19,7 +19,7 @@ import java.util.TreeSet;
 
 /**
  * The items that pruning deletes from a generation (timeline of the cluster), in the order of the
- * components.
+ * components. The generation's inventory is its stored catalog of backups and chains.
  *
  * @param backups the ids of the backups to delete
  * @param chains the chains (gap-free runs of log segments) that no remaining backup needs
@@ -78,7 +78,8 @@ record RetentionPlan(
         SegmentName it = segment.get();
         long end = generation.chain(it.chain()).lastSequence();
         // Keep a chain's last segment, from which the service resumes, and the temporary file of
-        // the next one, which it may be writing.
+        // the next one, which it may be writing. A segment covers the sequence numbers first() to
+        // last().
         unused =
             chains.contains(it.chain())
                 || replaced.contains(it)
@@ -103,7 +104,7 @@ record RetentionPlan(
 
   /**
    * Returns a plan that deletes only objects referenced by known manifests. Other objects may
-   * belong to a backup that neither the listing nor the inventory (the stored catalog) has shown.
+   * belong to a backup that neither the listing nor the inventory has shown.
    */
   RetentionPlan onlyReferencedObjects(Generation generation) {
     Set<String> referenced = referencedObjects(generation);

@@ -26,8 +26,8 @@ public final class SegmentMerger {
   }
 
   /**
-   * Merges the segments of a generation (timeline of the cluster). Returns the segments that were
-   * skipped because they are damaged.
+   * Merges the segments within each chain (gap-free run of segments) of a generation (timeline of
+   * the cluster). Returns the segments that were skipped because they are damaged.
    */
   public List<SegmentName> merge(Generation generation) throws IOException {
     List<SegmentName> damaged = new ArrayList<>();
@@ -63,6 +63,7 @@ public final class SegmentMerger {
         bytes = 0;
         lastCut = 0;
       }
+      // Only a segment that has not been merged yet covers a single sequence number.
       if (name.first() == name.last()) {
         run.add(name);
         bytes += segment.size();
@@ -85,6 +86,7 @@ public final class SegmentMerger {
             (name, segment) -> {
               if (segment.isPresent()) {
                 names.add(name);
+                // Keep only the last segment's end position for each group.
                 merged.clearEnds().mergeFrom(segment.get());
               } else {
                 damaged.add(name);

@@ -26,6 +26,9 @@ import java.util.function.Predicate;
  * copy of the target has the same name there, but lacks the restore points reported under the lease
  * since, and then gets a separate lease.
  *
+ * <p>The cluster's backup record holds each lease and the progress reported under it. A label is
+ * the timestamp of a restore point.
+ *
  * @param recordedName the lease name in the inventory, or empty if there was none
  * @param sinceMillis the metadata group's time just before the lease was acquired
  * @param wasRolledBack whether the target has restore points unknown to this cluster, which shows

@@ -52,7 +52,12 @@ public final class WriterSession implements AutoCloseable {
   private final Archive archive;
   private final Clock clock;
   private final TargetLease targetLease;
+
+  /**
+   * The metadata group's record of the current generation, and of each target's lease and progress.
+   */
   private final BackupRecord record;
+
   private final String generation;
   private final String cluster;
   private final Descent ancestry;
@@ -180,7 +185,7 @@ public final class WriterSession implements AutoCloseable {
 
   /**
    * Returns the generation's recorded ancestry, or computes it. The target's other generations are
-   * included only if this generation has no cut yet.
+   * included, in the {@code found} list, only if this generation has no cut yet.
    */
   private Descent findAncestry() throws ArchiveException {
     Generation contents = read();

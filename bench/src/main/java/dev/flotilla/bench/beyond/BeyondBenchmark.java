@@ -36,7 +36,9 @@ import picocli.CommandLine.Option;
 
 /**
  * The {@code bench/run beyond} command, which benchmarks a data set many times larger than a node's
- * memory. The package documentation describes the workloads.
+ * memory. The command compares random reads and writes with Kvrocks, and runs maintenance
+ * operations under a steady load. Loading and restoring are measured once, and are stored as round
+ * 1.
  */
 @Command(
     name = "beyond",
@@ -51,6 +53,7 @@ public final class BeyondBenchmark extends Benchmark {
     MAINTENANCE
   }
 
+  // By default, 3 rounds of 20 seconds, after 40 seconds of warm-up.
   @Mixin private Timing timing = new Timing(3, 20, 40);
 
   @Option(
@@ -81,6 +84,7 @@ public final class BeyondBenchmark extends Benchmark {
   private @Nullable Path savedCluster;
 
   public BeyondBenchmark(BenchWorkspace workspace) {
+    // The number is the default base port.
     super(workspace, 23_080);
     memory = "512MiB";
   }
@@ -183,6 +187,7 @@ public final class BeyondBenchmark extends Benchmark {
     for (Experiment experiment : List.of(Experiment.SIZE_READS, Experiment.SIZE_WRITES)) {
       List<TrialRunner.Candidate> candidates = new ArrayList<>();
       for (Server server : servers) {
+        // The protocol sends one command at a time, without WAITAOF.
         CommandLoop loop =
             new CommandLoop(
                 List.of(server.port()),

@@ -51,6 +51,7 @@ final class CappedCluster {
     processes = testbed.newProcesses("beyond");
     dataDirectory = processes.directory().resolve("data");
     clusterFile = dataDirectory.resolve("cluster.yaml");
+    // The two extra processes are the balancer and a replacement node.
     addresses = Loopback.addresses(testbed.environment.basePort(), 2 * (NODES + 2));
   }
 

@@ -38,7 +38,7 @@ public final class LocalLoadClient implements LoadClient {
   private static final int MAX_BACKLOG = 1_000_000;
 
   /**
-   * One benchmark case.
+   * One benchmark case, which a trial calls its {@code cell}.
    *
    * @param shape the client type (protocol and connection model), as {@link SystemDrivers} names it
    * @param work the workload

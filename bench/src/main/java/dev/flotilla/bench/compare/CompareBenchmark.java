@@ -57,6 +57,7 @@ public final class CompareBenchmark extends Benchmark {
    */
   record Load(int keys, List<Integer> outstanding, double writeSeconds, double readSeconds) {}
 
+  // By default, 3 rounds of 10 seconds, each measurement after 3 seconds of warm-up.
   @Mixin private Timing timing = new Timing(3, 10, 3);
 
   @Option(
@@ -83,6 +84,7 @@ public final class CompareBenchmark extends Benchmark {
 
   CompareBenchmark(
       BenchWorkspace workspace, IntFunction<List<SystemUnderTest>> systemsWithMemory, Load load) {
+    // The number is the default base port.
     super(workspace, 28_080);
     this.systemsWithMemory = systemsWithMemory;
     this.load = load;
@@ -214,8 +216,8 @@ public final class CompareBenchmark extends Benchmark {
   }
 
   /**
-   * Returns a separate directory for a partial run, so that it does not overwrite the results of a
-   * complete run.
+   * Returns a separate directory for a partial run or a comparison against another checkout, so
+   * that it does not overwrite the results of a complete run.
    */
   @Override
   protected Path resultsDirectory() {

@@ -85,6 +85,7 @@ final class Systems {
                 + " round. A deposed leader that does not\n"
                 + "know it answers with old values, so these figures stand for a weaker promise"
                 + " than the others.",
+            // The build directory, main class, versioned Maven artifact and port offset.
             new PlainServers.Java(
                 "ratis", "dev.flotilla.bench.compare.ratis.RatisServer", "ratis-server", 220),
             "dev.flotilla.bench.compare.ratis.RatisDrivers",

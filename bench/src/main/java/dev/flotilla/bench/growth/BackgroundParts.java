@@ -18,7 +18,9 @@ import java.util.List;
 
 /**
  * The benchmark parts that measure moves (slot migrations), backups and exports on a preloaded
- * cluster: how fast they are, and how much they slow concurrent writes.
+ * cluster: how fast they are, and how much they slow concurrent writes (HTTP form posts). {@code
+ * run.turns()} schedules the trials (measured runs). A {@code BACKUP_BESIDE_} trial is the backup
+ * whose speed is the baseline for a move or an export.
  */
 final class BackgroundParts {
   private static final BulkKeys KEYS = new BulkKeys(256);

@@ -23,6 +23,8 @@ import tools.jackson.databind.JsonNode;
 /**
  * The benchmark parts that measure how write throughput changes with the number of groups, both on
  * shared and on dedicated nodes. Writes use the Java client's native gRPC stream.
+ *
+ * @param run the shared context, whose {@code turns()} schedules the trials (measured runs)
  */
 record GroupParts(GrowthRun run) {
   private static final double LEAD_IN_SECONDS = 0.5;
@@ -61,7 +63,8 @@ record GroupParts(GrowthRun run) {
     }
     int maxGroups = Collections.max(counts);
     Deployment cluster = run.testbed().startFlotilla("--groups=" + maxGroups);
-    // Only the loaded nodes get throttled, so automatic placement would consider them unhealthy.
+    // Only the loaded nodes get throttled, so the automatic placement of replicas and leaders would
+    // consider them unhealthy.
     new GroupsApi(cluster.address()).pausePlacement();
     try (NativeDrivers drivers = drivers(cluster)) {
       Dataset data = data();
@@ -119,6 +122,7 @@ record GroupParts(GrowthRun run) {
 
   private static NativeDrivers drivers(Deployment cluster) throws IOException {
     List<String> addresses = cluster.servers.addresses();
+    // Skip the balancer's address. All clients share one event loop and one Java client.
     return new NativeDrivers(
         cluster.servers.cluster(),
         addresses.subList(1, addresses.size()),

@@ -31,8 +31,7 @@ import picocli.CommandLine.Option;
 
 /**
  * The {@code bench/run growth} command, which measures the cost of background work, scaling with
- * the number of groups, idle usage and warm-up time. The package documentation describes the
- * individual parts.
+ * the number of groups, idle usage and warm-up time. The help text calls one measured run a turn.
  */
 @Command(
     name = "growth",
@@ -52,7 +51,10 @@ public final class GrowthBenchmark extends Benchmark {
 
   /**
    * The parts of the benchmark, in the order in which they run. {@code START} needs a new cluster,
-   * and {@code MOVE} (slot migration) fills the cluster with keys.
+   * and {@code MOVE} (slot migration) fills the cluster with keys. {@code START} measures the
+   * warm-up time, {@code LIGHT} the disk writes under light load, {@code REQUESTS} plain reads and
+   * writes, {@code GROUPS} many groups on shared nodes, {@code ARCHIVE} continuous log archiving,
+   * and {@code SCALE} groups on dedicated nodes.
    */
   enum Part {
     START,
@@ -77,6 +79,7 @@ public final class GrowthBenchmark extends Benchmark {
     }
   }
 
+  // By default, 3 rounds of 5 seconds, after 90 seconds of warm-up.
   @Mixin private Timing timing = new Timing(3, 5, 90);
 
   @Option(
@@ -91,7 +94,8 @@ public final class GrowthBenchmark extends Benchmark {
   @Option(
       names = "--keys",
       paramLabel = "N",
-      description = "Number of keys, with 256-byte values, in the parts move, backup, archive and export.")
+      description =
+          "Number of keys, with 256-byte values, in the parts move, backup, archive and export.")
   private int keys = 3_000_000;
 
   @Option(names = "--rate", description = "Writes per second in the part light.")
@@ -113,6 +117,7 @@ public final class GrowthBenchmark extends Benchmark {
   private int share = 8;
 
   public GrowthBenchmark(BenchWorkspace workspace) {
+    // The number is the default base port.
     super(workspace, 20_080);
   }
 

@@ -21,7 +21,9 @@ import java.util.Optional;
 
 /**
  * The benchmark parts that compare the disk writes of Flotilla and etcd under light load, and their
- * CPU usage when idle.
+ * CPU usage when idle. Flotilla's writes are HTTP form posts, and etcd's use its JSON gateway.
+ *
+ * @param run the shared context, whose {@code turns()} schedules the trials (measured runs)
  */
 record LightLoadParts(GrowthRun run) {
   private static final double LEAD_IN_SECONDS = 0.3;
@@ -64,6 +66,7 @@ record LightLoadParts(GrowthRun run) {
 
   private Reading.Generator writes(
       Deployment system, Class<?> drivers, String clientType, double rate) throws IOException {
+    // The load only writes, so no keys are preloaded.
     LoadClient client =
         LocalLoadClient.of(
             new LocalLoadClient.Config(
@@ -133,12 +136,14 @@ record LightLoadParts(GrowthRun run) {
     if (!system.allProcessesAlive()) {
       throw new IOException("a server has ended");
     }
+    // There are no requests: the rate of 1 is a placeholder, and the latencies and failures are 0.
     return new Reading(1, nanos / 1e9, 0, 0, 0, 0)
         .withDetail(GrowthTrial.CPU_PERCENT, 100 * used.cpuNanos() / nanos);
   }
 
   private Deployment etcd() throws IOException, InterruptedException {
     Deployment etcd = run.testbed().get(Kind.ETCD);
+    // Wait until etcd has a leader.
     etcd.etcdLeader();
     return etcd;
   }

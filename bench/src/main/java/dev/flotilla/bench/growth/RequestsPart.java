@@ -14,6 +14,8 @@ import java.io.IOException;
 /**
  * The benchmark part that measures plain writes and reads, sent as HTTP form posts to the shared
  * warm cluster, for comparing two builds.
+ *
+ * @param run the shared context, whose {@code turns()} schedules the trials (measured runs)
  */
 record RequestsPart(GrowthRun run) {
 

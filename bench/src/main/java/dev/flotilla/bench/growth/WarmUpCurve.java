@@ -51,6 +51,7 @@ record WarmUpCurve(List<WarmUpCurve.Slice> slices) {
     OptionalDouble reached = secondsUntil(goal);
     double seconds = reached.orElse(seconds());
     List<Slice> before = slices.stream().filter(slice -> slice.endSeconds <= seconds).toList();
+    // The zeros are the unmeasured lead-in time and the latency percentiles, which are not tracked.
     Reading reading =
         new Reading(
                 before.stream().mapToDouble(Slice::perSecond).average().orElseThrow(),

@@ -10,6 +10,8 @@ import java.util.Set;
  * The benchmark part that measures how long a new cluster takes to approach the throughput of a
  * warm cluster. Because the machine's speed drifts, the warm cluster is measured again in each
  * round. The first round uses the warm cluster's own warm-up instead of starting a new cluster.
+ *
+ * @param run the shared context, whose {@code turns()} schedules the trials (measured runs)
  */
 record WarmUpTimePart(GrowthRun run) {
   private static final double GOAL_FRACTION = 0.9;

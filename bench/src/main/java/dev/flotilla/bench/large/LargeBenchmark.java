@@ -41,15 +41,19 @@ public final class LargeBenchmark extends Benchmark {
       description = "Value size in bytes, at most 4,096.")
   private int valueBytes = 100;
 
-  @Option(names = "--replicas", description = "Number of replicas, from 1 to 5, excluding the new member.")
+  @Option(
+      names = "--replicas",
+      description = "Number of replicas, from 1 to 5, excluding the new member.")
   private int replicas = 3;
 
   @Option(
       names = "--hard-cap",
-      description = "Runs each process in a cgroup that is limited to --memory, without swap. Needs root.")
+      description =
+          "Runs each process in a cgroup that is limited to --memory, without swap. Needs root.")
   private boolean hardCap;
 
   public LargeBenchmark(BenchWorkspace workspace) {
+    // The number is the default base port.
     super(workspace, 26_080);
   }
 
@@ -58,6 +62,7 @@ public final class LargeBenchmark extends Benchmark {
     require(keys >= 1_000 && keys <= 1_000_000_000, "--keys: from 1,000 to a billion");
     require(valueBytes >= 1 && valueBytes <= 4_096, "--value-bytes: from 1 to 4,096");
     require(replicas >= 1 && replicas <= 5, "--replicas: from 1 to 5");
+    // One round, at full size.
     return new Scale(1, false);
   }
 

@@ -5,7 +5,8 @@ import java.util.Locale;
 /**
  * A workload: the proportion of each operation type, and the default key distribution. A to F are
  * the core workloads of YCSB (Cooper, Silberstein, Tam, Ramakrishnan and Sears, "Benchmarking cloud
- * serving systems with YCSB", SoCC 2010).
+ * serving systems with YCSB", SoCC 2010). The numbers are the percentages of reads, updates,
+ * inserts and scans.
  */
 public enum Mix {
   A(Distribution.ZIPFIAN, 50, 50, 0, 0),

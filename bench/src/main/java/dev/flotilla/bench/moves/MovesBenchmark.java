@@ -39,6 +39,7 @@ import picocli.CommandLine.Option;
 public final class MovesBenchmark extends Benchmark {
   private static final int VALKEY_PORT_OFFSET = 100;
 
+  // By default, 1 round of 20 seconds, after 60 seconds of warm-up.
   @Mixin private Timing timing = new Timing(1, 20, 60);
 
   @Option(names = "--groups", description = "Initial number of groups.")
@@ -57,12 +58,15 @@ public final class MovesBenchmark extends Benchmark {
   @Option(names = "--clients", description = "Concurrent clients.")
   private int clients = 64;
 
-  @Option(names = "--valkey", description = "The Valkey server executable; an empty name skips Valkey.")
+  @Option(
+      names = "--valkey",
+      description = "The Valkey server executable; an empty name skips Valkey.")
   private String valkey = "valkey-server";
 
   private boolean requestFailed;
 
   public MovesBenchmark(BenchWorkspace workspace) {
+    // The number is the default base port.
     super(workspace, 28_080);
   }
 
@@ -120,7 +124,8 @@ public final class MovesBenchmark extends Benchmark {
   }
 
   /**
-   * Converts one system's results to samples and stores them.
+   * Converts one system's results to samples and stores them. A pause is the time for which a
+   * migration blocked its slots, and shrinking is the removal of the added group.
    *
    * @param before the group that owns each slot before a group is added
    * @param after the group that owns each slot afterwards
@@ -153,6 +158,7 @@ public final class MovesBenchmark extends Benchmark {
           round,
           system,
           "",
+          // Only the rate and the duration apply. The lead-in, latencies and failures are 0.
           new Reading(moved.length / seconds, seconds, 0, 0, 0, 0)
               .withDetail("slots", (double) movingSlots().count())
               .withDetail("keys", moved.length)

@@ -29,7 +29,7 @@ import java.util.stream.IntStream;
 
 /**
  * The load generator's gRPC client for etcd's KV service. Each simulated connection always uses the
- * same channel.
+ * same channel. Results report the Raft group as 0 (unknown).
  */
 public record EtcdClient(List<ManagedChannel> channels, Duration timeout)
     implements CallbackDriver.Client {
@@ -152,6 +152,7 @@ public record EtcdClient(List<ManagedChannel> channels, Duration timeout)
     // The cursor is the smallest key after the last one returned.
     String cursor =
         response.getMore() ? response.getKvs(count - 1).getKey().toStringUtf8() + '\0' : null;
+    // A successful scan has a cursor, but no group, revision or failure.
     return new CheckedAnswer(0, 0, cursor, null);
   }
 

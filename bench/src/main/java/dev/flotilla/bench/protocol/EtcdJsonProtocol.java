@@ -51,6 +51,7 @@ public final class EtcdJsonProtocol extends HttpProtocol {
         return CheckedAnswer.OK;
       }
       if (operation instanceof LoadOperation.Get get && json.kvs != null && json.kvs.size() == 1) {
+        // The Raft group and the revision are reported as 0 (unknown).
         return CheckedAnswer.ofValue(get, json.kvs.getFirst().value, 0, 0);
       }
     } catch (JacksonException e) {

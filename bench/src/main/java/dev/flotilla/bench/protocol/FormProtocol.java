@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Encodes benchmark operations for the balancer's HTTP form API, and validates the responses. A
  * request is a {@code POST /request} with the fields {@code key} and {@code request}, where the
- * latter is {@code SET|key|value} or {@code GET|key|}.
+ * latter is {@code SET|key|value} or {@code GET|key|}. The response to a GET is {@code 1|value} if
+ * the key exists.
  */
 public final class FormProtocol extends HttpProtocol {
   private static final byte[] WRITE_SUCCESS =

@@ -12,7 +12,7 @@ import tools.jackson.databind.json.JsonMapper;
 
 /**
  * An HTTP response received by the load generator, with accessors for the balancer's headers and
- * JSON fields.
+ * JSON fields. The form API is the balancer's {@code POST /request}, which takes HTML form fields.
  *
  * @param header returns the value of the named header, or null if it is missing
  */

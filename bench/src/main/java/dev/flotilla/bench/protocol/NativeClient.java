@@ -47,6 +47,8 @@ final class NativeClient implements CallbackDriver.Client {
       case LoadOperation.Set set -> write(put(set.key(), set.value()));
       case LoadOperation.SetIf set ->
           write(put(set.key(), set.value()).setCondition(Conditions.revisionIs(set.revision())));
+      // The size limit is at least INLINE_BYTES, which any read may request without reserving
+      // memory.
       case LoadOperation.Get get ->
           KvRequest.Read.ofValue(
               get.key(),

@@ -125,6 +125,7 @@ public record RespProtocol(
 
   private CheckedAnswer checkOne(LoadOperation command, Reply reply) {
     if (command instanceof LoadOperation.Get get) {
+      // The Raft group and the revision are reported as 0 (unknown).
       return reply.line.equals("$")
           ? CheckedAnswer.ofValue(get, reply.value, 0, 0)
           : expect("$", reply);

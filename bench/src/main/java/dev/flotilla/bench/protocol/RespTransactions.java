@@ -38,6 +38,8 @@ public record RespTransactions(boolean waitsForDisks)
 
   @Override
   public CheckedAnswer check(LoadOperation operation, List<RespProtocol.Reply> answers) {
+    // A reply's line identifies its type. EXEC may return any integers, whereas WAITAOF must count
+    // at least one local and one replica fsync.
     String positive = RespProtocol.POSITIVE_NUMBERS.line();
     RespProtocol.Reply exec = answers.get(COMMANDS - 1);
     if (!exec.line().equals(positive) && !exec.line().equals(RespProtocol.NUMBERS.line())) {

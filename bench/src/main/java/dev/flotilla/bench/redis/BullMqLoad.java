@@ -49,6 +49,8 @@ record BullMqLoad(Processes processes, Process node) implements RedisLoad.Genera
     if (line == null) {
       throw new IOException("BullMQ has ended:\n" + processes.logTails());
     }
+    // The fields are the measured jobs, the seconds, the p50 and p99 in milliseconds, the failures,
+    // and the unmeasured jobs.
     double[] fields = Arrays.stream(line.split(" ", -1)).mapToDouble(Double::parseDouble).toArray();
     double rate = fields[0] / fields[1];
     // The jobs before and after the measured time count as lead-in, because they also take CPU

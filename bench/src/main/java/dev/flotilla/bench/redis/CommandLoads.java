@@ -22,7 +22,8 @@ import java.util.function.Function;
 
 /**
  * Creates the Redis benchmark's workloads that repeat a single command, and preloads the data that
- * they need.
+ * they need. Each {@link RespProtocol} is given a pipeline depth, and whether to send {@code
+ * WAITAOF}.
  */
 final class CommandLoads {
   private static final int PIPELINE_DEPTH = 16;
@@ -62,7 +63,10 @@ final class CommandLoads {
     return loop(port, new RespProtocol(1, false), reads(strings));
   }
 
-  /** Returns a load of HTTP form posts on the same keys that SET and GET use. */
+  /**
+   * Returns a load of HTTP form posts on the same keys that SET and GET use. The keys of Redis
+   * database 0 are stored under the prefix {@code redis/0/}.
+   */
   CommandLoop formPosts(String http, int port, boolean writes)
       throws IOException, InterruptedException {
     fillStrings(port);

@@ -50,6 +50,7 @@ public record CommandLoop(
         .forEach((code, all) ->
             log.print("%d failed with %s: %s", all.count(), code, all.first().sample()));
     Reading reading = LocalLoadClient.toReading(result, leadIn);
+    // Count each command of a pipeline.
     int depth = protocol instanceof RespProtocol resp ? resp.depth() : 1;
     return new Reading(
         reading.perSecond() * depth,
@@ -96,6 +97,7 @@ public record CommandLoop(
           InetSocketAddress server = new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
           return protocol.drivers(server, SystemDrivers.TIMEOUT).open(count);
         };
+    // The arrival seed is 0, because a closed loop does not use it.
     LoadPlan plan =
         new LoadPlan(
             drivers,

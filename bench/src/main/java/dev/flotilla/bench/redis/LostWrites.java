@@ -29,7 +29,8 @@ import tools.jackson.databind.JsonNode;
 
 /**
  * Measures data loss in a failover: kills the leader while clients write new keys, and counts the
- * acknowledged writes that are missing afterwards.
+ * acknowledged writes that are missing afterwards. The fault is given as its row in the report;
+ * {@code STALL} suspends the followers before the kill.
  */
 final class LostWrites {
   private static final Duration DELAY_BEFORE_FAULT = Duration.ofSeconds(1);
@@ -111,6 +112,7 @@ final class LostWrites {
     long startNanos = System.nanoTime();
     try (ExecutorService thread = Executors.newSingleThreadExecutor()) {
       double limit = RedisServers.TIMEOUT.toSeconds();
+      // Send single SETs, without pipelining, WAITAOF or a warm-up.
       Future<?> load =
           thread.submit(() ->
               CommandLoop.run(

@@ -25,7 +25,8 @@ public final class MigrationBenchmark extends Benchmark {
 
   /**
    * The migration methods: RDB file import and export, bootstrapping a new cluster from an RDB file
-   * ({@code FOUNDING}), and live copying.
+   * ({@code FOUNDING}), and live copying. A live copy follows the source's writes, prompts the
+   * operator to stop the writers, and then finishes.
    */
   private enum Part {
     FILES,
@@ -40,16 +41,19 @@ public final class MigrationBenchmark extends Benchmark {
       names = "--only",
       split = ",",
       paramLabel = "PART",
-      description = "The parts to run: files, founding (bootstrapping a cluster from an RDB file) and live.")
+      description =
+          "The parts to run: files, founding (bootstrapping a cluster from an RDB file) and live.")
   private List<Part> parts = List.of(Part.values());
 
   public MigrationBenchmark(BenchWorkspace workspace) {
+    // The number is the default base port.
     super(workspace, 26_080);
   }
 
   @Override
   protected Scale validateOptions() {
     require(keys >= FEW_KEYS, "--keys: at least 10,000");
+    // One round, at full size.
     return new Scale(1, false);
   }
 

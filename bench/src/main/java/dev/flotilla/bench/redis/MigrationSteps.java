@@ -36,8 +36,8 @@ final class MigrationSteps {
   private static final Duration WRITE_INTERVAL = Duration.ofMillis(20);
 
   /**
-   * The durations of a live copy: until the command prompts the operator to stop the writers, and
-   * from that stop until the command exits.
+   * The durations of a live copy (an import or export while the source accepts writes): until the
+   * command prompts the operator to stop the writers, and from that stop until the command exits.
    */
   record LiveTimes(String command, double untilPrompt, double afterStop) {}
 

@@ -23,8 +23,8 @@ record QueueLoads(int port) {
   private static final Duration WAIT_TIMEOUT = Duration.ofSeconds(30);
 
   /**
-   * The delay before each timed push, which lets the followers and the worker's initial read
-   * finish. The baseline SET uses the same delay.
+   * The delay before each timed push, which lets the followers catch up, and the worker's BLPOP
+   * find the list empty. The baseline SET uses the same delay.
    */
   private static final Duration PAUSE = Duration.ofMillis(5);
 
@@ -134,6 +134,7 @@ record QueueLoads(int port) {
         expectJob(workers.get(i), "bench-idle-" + i + (onStreams ? " 1-0 job" : ""));
       }
       producer.sendChunked(List.of("DEL"), WORKERS, i -> List.of("bench-idle-" + i));
+      // No requests are timed, so the rate, lead-in, latencies and failures are 0.
       return new Reading(0, seconds, 0, 0, 0, 0)
           .withDetail(RedisRow.CPU_WITHOUT_WORKERS, cpuWithoutWorkers)
           .withDetail(RedisRow.CPU_WITH_WORKERS, cpuWithWorkers);

@@ -43,8 +43,13 @@ import tools.jackson.databind.json.JsonMapper;
 
 /**
  * The {@code bench/run redis} command, which compares Flotilla's Redis port with its HTTP API, with
- * Valkey and Kvrocks, and with the performance targets. The package documentation describes the
- * individual parts.
+ * Valkey and Kvrocks, and with the performance targets.
+ *
+ * <p>A part is a selectable workload, and a row is one of its results in the report. In their
+ * names, {@code _TWO} means through two balancers, {@code _ALONE} on one connection, and {@code
+ * _STALE} on the port that allows stale reads. {@code WAKING} is the wake-up latency of BLPOP, with
+ * a plain SET ({@code COMMIT}) as its baseline. {@code AGING} measures a heavily used list, {@code
+ * SIZES} collections of two sizes, and {@code STALL} a failover with suspended followers.
  */
 @Command(
     name = "redis",
@@ -70,6 +75,7 @@ public final class RedisBenchmark extends Benchmark {
    */
   private static final int IDLE_DURATION_FACTOR = 5;
 
+  // By default, 3 rounds of 2 seconds, after 90 seconds of warm-up.
   @Mixin private Timing timing = new Timing(3, 2, 90);
 
   @Option(
@@ -91,10 +97,13 @@ public final class RedisBenchmark extends Benchmark {
 
   @Option(
       names = "--alone",
-      description = "Skips the other systems, and the baseline parts that the selected parts are compared with.")
+      description =
+          "Skips the other systems, and the baseline parts that the selected parts are compared with.")
   private boolean alone;
 
-  @Option(names = "--no-baselines", description = "Skips the baseline parts, but not the other systems.")
+  @Option(
+      names = "--no-baselines",
+      description = "Skips the baseline parts, but not the other systems.")
   private boolean noBaselines;
 
   @Option(
@@ -118,7 +127,8 @@ public final class RedisBenchmark extends Benchmark {
   @Option(
       names = "--members",
       paramLabel = "N",
-      description = "Number of members in the sorted set. The part sizes compares this size with ten times as many.")
+      description =
+          "Number of members in the sorted set. The part sizes compares this size with ten times as many.")
   private int members = 1_000_000;
 
   @Option(
@@ -127,10 +137,16 @@ public final class RedisBenchmark extends Benchmark {
       description = "Collection type in the part sizes: zset or hash.")
   private CollectionType collection = CollectionType.ZSET;
 
-  @Option(names = "--pending", paramLabel = "N", description = "Number of pending entries in the part stream-pending.")
+  @Option(
+      names = "--pending",
+      paramLabel = "N",
+      description = "Number of pending entries in the part stream-pending.")
   private int pending = 1_000_000;
 
-  @Option(names = "--pushes", paramLabel = "N", description = "Number of pushes, and of pops, in the part aging.")
+  @Option(
+      names = "--pushes",
+      paramLabel = "N",
+      description = "Number of pushes, and of pops, in the part aging.")
   private int pushes = 5_000_000;
 
   @Option(
@@ -147,6 +163,7 @@ public final class RedisBenchmark extends Benchmark {
   private Set<String> installed = Set.of();
 
   public RedisBenchmark(BenchWorkspace workspace) {
+    // The number is the default base port.
     super(workspace, 30_080);
   }
 
@@ -294,6 +311,11 @@ public final class RedisBenchmark extends Benchmark {
       loads.requireNoFailures();
     }
 
+    /**
+     * Adds a part's loads for Flotilla. The last boolean of a Redis load enables {@code WAITAOF},
+     * which only Valkey needs. The first boolean of form posts and pipelines selects writes instead
+     * of reads.
+     */
     private void prepare(RedisPart part) throws IOException, InterruptedException {
       switch (part) {
         case SET -> add(RedisRow.SET, commands.set(port, false));

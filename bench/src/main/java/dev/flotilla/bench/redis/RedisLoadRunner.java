@@ -12,7 +12,8 @@ import java.util.function.Function;
 
 /**
  * Warms up and measures the workloads of the Redis benchmark. Each trial (one measured run of one
- * workload) is stored immediately. A workload that fails is dropped, and the others continue.
+ * workload) is stored immediately. A workload that fails is dropped, and the others continue. A
+ * workload's subject is the system that it runs on, and its row is its place in the report.
  */
 final class RedisLoadRunner {
   private static final double LEAD_IN_SECONDS = 0.3;

@@ -104,6 +104,7 @@ public final class RedisServers {
   /**
    * An additional balancer for the Flotilla cluster in the directory {@code data}.
    *
+   * @param kind the balancer's role in the benchmark, which determines its ports
    * @param closesStalePort whether to disable the cluster's Redis port for stale reads in this
    *     balancer
    */

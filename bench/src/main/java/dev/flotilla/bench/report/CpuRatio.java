@@ -7,12 +7,15 @@ import java.util.Optional;
  * The ratio of two builds' mean CPU time per operation, from paired rounds. Unlike a median, the
  * mean includes rare background work such as compactions.
  *
- * @param standardError of the ratio estimator, which assumes independent rounds
+ * @param standardError the standard error of the ratio estimator, which assumes independent rounds
  */
 record CpuRatio(double ratio, double standardError) {
   private static final int MIN_ROUNDS = 5;
 
-  /** Returns empty if the rounds are too few for a standard error, or do not pair up. */
+  /**
+   * Returns the ratio of {@code ours} to {@code theirs}, which have one sample per round
+   * (repetition), or empty if the rounds are too few for a standard error or do not pair up.
+   */
   static Optional<CpuRatio> of(List<Sample> ours, List<Sample> theirs) {
     int rounds = ours.size();
     double baseline = mean(theirs);

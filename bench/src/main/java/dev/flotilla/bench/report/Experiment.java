@@ -6,7 +6,9 @@ package dev.flotilla.bench.report;
  * appear in stored results and must not change.
  *
  * <p>In the names, {@code STREAM} is the Java client's native gRPC stream, {@code FORMS} are HTTP
- * form posts, {@code MOVE} is a slot migration, {@code WATCHED} means under monitoring, {@code
+ * form posts, {@code MOVE} is a slot migration, {@code SIZE} compares data set sizes, {@code COST}
+ * is CPU time per request, {@code COMPARED} is the comparison with other databases, {@code AGING}
+ * compares a heavily used list with a new one, {@code WATCHED} means under monitoring, {@code
  * SPEED_UP} is the warm-up of a new cluster, and {@code BEYOND} means a data set larger than
  * memory.
  */

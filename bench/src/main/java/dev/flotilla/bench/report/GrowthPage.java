@@ -26,7 +26,9 @@ import java.util.function.ToDoubleFunction;
 /**
  * Renders a Markdown table that compares the results of {@code bench/run growth} with their
  * performance targets. That benchmark covers the cost of moves (slot migrations) and backups,
- * scaling with the number of groups, light load and warm-up time.
+ * scaling with the number of groups, light load and warm-up time. A {@link Spread} is a metric's
+ * median and range over the rounds. A {@code BACKUP_BESIDE_} trial is the backup whose speed is the
+ * baseline for a move or an export.
  */
 public final class GrowthPage {
   private static final ToDoubleFunction<Sample> RATE = Sample::perSecond;
@@ -140,6 +142,7 @@ public final class GrowthPage {
 
   private void addWarmUpRow() {
     List<Sample> starts = samples(GrowthTrial.NEW);
+    // A trial gives up if the new cluster has not reached the goal by the end of the warm-up time.
     boolean gaveUp = starts.stream().anyMatch(start -> start.detail(GrowthTrial.GAVE_UP) > 0);
     Target target = atMost(30);
     addRow(

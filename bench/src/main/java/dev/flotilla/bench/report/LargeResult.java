@@ -16,8 +16,8 @@ public record LargeResult(Setup setup, List<Step> steps, String failure) {
   static final int SIZE_FACTOR = 10;
 
   /**
-   * The phases that run at each data size, in order. {@code COPY} replicates the data to a new
-   * member.
+   * The phases that run at each data size, in order. {@code COUNT} lists all keys, and {@code COPY}
+   * replicates the data to a new member.
    */
   public enum Phase {
     LOAD,
@@ -120,8 +120,7 @@ public record LargeResult(Setup setup, List<Step> steps, String failure) {
           violations.add("the phase " + phase.label() + " is missing");
         }
       } else if (full.get().cpuSeconds > SIZE_FACTOR * tenth.get().cpuSeconds) {
-        violations.add(
-            "the CPU time of the phase " + phase.label() + " grew faster than the keys");
+        violations.add("the CPU time of the phase " + phase.label() + " grew faster than the keys");
       }
     }
     return violations;

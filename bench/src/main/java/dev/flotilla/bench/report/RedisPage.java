@@ -13,7 +13,8 @@ import java.util.function.ToDoubleFunction;
 
 /**
  * Renders Markdown tables that compare the results of {@code bench/run redis} with their
- * performance targets.
+ * performance targets. A {@link RedisRow} is a workload, and a {@link Spread} is a metric's median
+ * and range over the rounds. The "second port" is the Redis port that allows stale reads.
  */
 public final class RedisPage {
   private static final boolean AT_LEAST = true;
@@ -52,7 +53,8 @@ public final class RedisPage {
     addThroughputRow("GET in pipelines of 16, against Valkey", RedisRow.GET_PIPELINE, VALKEY, 0.6);
     addThroughputRow(
         "GET of ten times the cached keys, against Valkey", RedisRow.GET_UNCACHED, VALKEY, 0.4);
-    addThroughputRow("GET at the port for stale reads, against Valkey", RedisRow.GET_STALE, VALKEY, 0.9);
+    addThroughputRow(
+        "GET at the port for stale reads, against Valkey", RedisRow.GET_STALE, VALKEY, 0.9);
     addThroughputRow("the same one at a time", RedisRow.GET_STALE_ALONE, VALKEY, 0.9);
     addThroughputRow("HSET on random keys, against SET", RedisRow.HSET, RedisRow.SET, 0.85);
     addThroughputRow("SET in pipelines of 16, against SET", RedisRow.PIPELINE, RedisRow.SET, 3);
@@ -77,6 +79,11 @@ public final class RedisPage {
         0.7);
   }
 
+  /**
+   * Adds the queue targets. {@code WAKING} is the wake-up of a worker in BLPOP, with a plain SET
+   * ({@code COMMIT}) as its baseline. An old queue is a list through which many elements have
+   * passed.
+   */
   private void addQueueRows() {
     addCostRow(
         "p50 from sending a push to the worker, against a SET's",

@@ -26,11 +26,16 @@ public enum RedisRow {
   JOBS_TWO(Experiment.REDIS_JOBS, "one queue through two balancers"),
   STREAM(Experiment.REDIS_STREAMS, "one group"),
   STREAM_PENDING(Experiment.REDIS_STREAMS, "with many pending entries"),
+  /** A plain SET, whose commit latency is the baseline for {@link #WAKING}. */
   COMMIT(Experiment.REDIS_WAKING, "SET"),
+  /** The wake-up latency of a worker that is blocked in BLPOP. */
   WAKING(Experiment.REDIS_WAKING, "from the push to the worker"),
   NEW_QUEUE(Experiment.REDIS_AGING, "a new queue"),
+  /** Pops from a list through which many elements have passed. */
   OLD_QUEUE(Experiment.REDIS_AGING, "an old queue"),
+  /** The disk space that the old queue still occupies. */
   DISK(Experiment.REDIS_DISK, "pushed and popped"),
+  /** Writes to a collection, as the baseline for {@link #LARGE}. */
   SMALL(Experiment.REDIS_SIZES, "the smaller one"),
   LARGE(Experiment.REDIS_SIZES, "ten times the elements"),
   BLOCKED(Experiment.REDIS_BLOCKED, "1,000 blocked workers"),

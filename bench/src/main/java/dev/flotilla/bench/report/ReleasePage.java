@@ -11,7 +11,8 @@ import java.util.stream.Collectors;
 
 /**
  * Renders the results of {@code bench/run release} as Markdown, for the documentation's benchmark
- * page and for the README's summary table.
+ * page and for the README's summary table. A part is one of the benchmarks that the command runs. A
+ * sample is one measured run of a subject (a system), in the configuration that its variant names.
  */
 record ReleasePage(Map<ReleasePart, StoredRun> runs) {
   private static final String NO_RESULTS =
@@ -39,8 +40,7 @@ record ReleasePage(Map<ReleasePart, StoredRun> runs) {
           SummaryRow.versusValkey("Redis, a queue on a stream", RedisRow.STREAM),
           SummaryRow.versusValkey("Redis, BullMQ jobs", RedisRow.JOBS),
           SummaryRow.versusEtcd("etcd clients, put", ReleasePart.CLIENTS, Experiment.GRPC_PUTS),
-          SummaryRow.versusEtcd(
-              "etcd clients, range", ReleasePart.CLIENTS, Experiment.GRPC_RANGES),
+          SummaryRow.versusEtcd("etcd clients, range", ReleasePart.CLIENTS, Experiment.GRPC_RANGES),
           SummaryRow.versusEtcd(
               "transactions, transfers", ReleasePart.TRANSACTIONS, Experiment.TXN_TRANSFERS));
 
@@ -76,7 +76,9 @@ record ReleasePage(Map<ReleasePart, StoredRun> runs) {
             .map(program -> program.getKey() + " " + program.getValue())
             .sorted()
             .toList();
-    return programs.isEmpty() ? "" : " Flotilla was compared with " + String.join(" and ", programs) + ".";
+    return programs.isEmpty()
+        ? ""
+        : " Flotilla was compared with " + String.join(" and ", programs) + ".";
   }
 
   private static void failover(MarkdownText text, StoredRun run) {

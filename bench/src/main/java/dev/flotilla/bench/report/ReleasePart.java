@@ -5,6 +5,7 @@ import java.util.Locale;
 
 /**
  * The benchmarks that {@code bench/run release} runs in sequence to produce the published results.
+ * Each has a heading for the report, its command-line arguments and a results directory.
  */
 public enum ReleasePart {
   CLIENTS("HTTP, etcd clients and failover", "--only http,grpc,failover --rounds 5", "targets"),

@@ -14,7 +14,8 @@ import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Reads and writes the benchmark results in {@code docs/internals/benchmarks}, and updates the
- * Markdown pages that show them. Only the text between a page's two markers is generated.
+ * Markdown pages that show them. Only the text between a page's two markers is generated. Each
+ * {@link ReleasePart} (one benchmark of {@code bench/run release}) has one results file.
  *
  * @param root the root of the repository, or of a copy of its pages
  */

@@ -18,7 +18,11 @@ import java.util.stream.Stream;
  * A sample is the result of one measured run of one system.
  */
 public final class SampleTables {
-  /** The headings of the standard columns, which {@link #standardCells} fills. */
+  /**
+   * The headings of the standard columns, which {@link #standardCells} fills. "others" is the CPU
+   * usage of the other systems, which should be idle ({@code idleCores}). A sample counts as
+   * disturbed if that usage was too high.
+   */
   private static final List<String> STANDARD_HEADINGS =
       List.of(
           "runs",
@@ -81,7 +85,8 @@ public final class SampleTables {
     long disturbed = run.samples().stream().filter(Sample::wasDisturbed).count();
     if (disturbed > 0) {
       text.paragraph(
-          "Runs excluded because servers that should have been idle disturbed them: %d.", disturbed);
+          "Runs excluded because servers that should have been idle disturbed them: %d.",
+          disturbed);
     }
     for (Experiment experiment : Experiment.values()) {
       Map<String, List<Sample>> rows = run.byRowLabel(experiment);
@@ -152,7 +157,8 @@ public final class SampleTables {
       columns.put("CPU time", Sample::cpuMicros);
       columns.put("throughput", Sample::perSecond);
       columns.put("p99", Sample::p99Millis);
-      details(rows).forEach(name -> columns.put(detailHeading(name), sample -> sample.detail(name)));
+      details(rows)
+          .forEach(name -> columns.put(detailHeading(name), sample -> sample.detail(name)));
       if (!rows.isEmpty()) {
         text.table(1, cells(List.of(experiment.title()), List.copyOf(columns.keySet())));
       }

@@ -15,7 +15,9 @@ import java.util.Optional;
 
 /**
  * A performance target: the ratio that one subject (a system or usage pattern) should reach
- * relative to another.
+ * relative to another. In the titles, "form" means HTTP form posts, the "native stream" is the Java
+ * client's gRPC stream, and {@code executeAll} and {@code transact} are that client's batch and
+ * transaction methods.
  *
  * @param against the baseline subject
  * @param limit the minimum ratio of throughputs, or the maximum ratio of latencies

@@ -10,8 +10,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The results of a benchmark run, all from one commit. Each sample is one measured run of one
- * system.
+ * Holds the results of a benchmark run, all from one commit. Each sample is one measured run of one
+ * subject (a system or usage pattern), and a {@link Spread} is a metric's median and range over
+ * such samples.
  */
 public record StoredRun(Conditions conditions, List<Sample> samples) {
   /** The placeholder for a benchmark that has never run. */

@@ -13,6 +13,7 @@ public enum Subject {
   VALKEY("Valkey"),
   KVROCKS("Kvrocks"),
   MONGODB("MongoDB"),
+  /** A fixed earlier commit of Flotilla, with which the current build is compared. */
   BASELINE("commit `1f050935`"),
   SMALL_DATA("300,000 keys"),
   LARGE_DATA("3 million keys"),
@@ -24,6 +25,7 @@ public enum Subject {
   MANY_GROUPS("128 groups"),
   SINGLE_WRITES("single form posts"),
   HTTP_BATCHES("`/v1/kv:batch`"),
+  /** Batches sent through the Java client. */
   EXECUTE_ALL("`executeAll`"),
   IMPORT("`flotilla import`");
 

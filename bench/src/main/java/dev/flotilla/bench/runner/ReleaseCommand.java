@@ -67,6 +67,8 @@ final class ReleaseCommand implements Callable<Integer> {
     return arguments -> {
       ProcessBuilder command = new ProcessBuilder(root.resolve("bench/run").toString()).inheritIO();
       command.command().addAll(arguments);
+      // Clear the variables with which the outer script has disabled builds and the creation of AOT
+      // caches.
       command
           .environment()
           .keySet()

@@ -26,7 +26,8 @@ import picocli.CommandLine.Option;
 
 /**
  * The {@code bench/run backup} command, which configures a {@link BackupRun} and compares the
- * results with their performance targets.
+ * results with their performance targets. In the report, {@code up} is the command that starts a
+ * cluster, and {@code backup run} archives the log continuously.
  */
 @Command(
     name = "backup",
@@ -37,6 +38,7 @@ import picocli.CommandLine.Option;
 public final class BackupBenchmark extends Benchmark {
   private static final int MAX_MEMORY_MIB = 512;
 
+  // By default, 3 rounds of 20 seconds, after 45 seconds of warm-up.
   @Mixin private Timing timing = new Timing(3, 20, 45);
 
   @Option(names = "--keys", description = "Number of keys, at least 100.")
@@ -49,7 +51,9 @@ public final class BackupBenchmark extends Benchmark {
       description = "Value size in bytes. Values are random letters and digits.")
   private int valueBytes = 256;
 
-  @Option(names = "--groups", description = "Number of groups, each with three nodes in separate processes.")
+  @Option(
+      names = "--groups",
+      description = "Number of groups, each with three nodes in separate processes.")
   private int groups = 3;
 
   @Option(
@@ -64,6 +68,7 @@ public final class BackupBenchmark extends Benchmark {
   private @Nullable Path save;
 
   public BackupBenchmark(BenchWorkspace workspace) {
+    // The number is the default base port.
     super(workspace, 24_080);
   }
 
@@ -94,6 +99,7 @@ public final class BackupBenchmark extends Benchmark {
                       groups,
                       clients)
                   .run();
+          // If several builds are compared, save only the backups of this checkout.
           if (save != null && testbed.environment.checkout().equals(workspace.root())) {
             // Unlike Files.move, mv can move a directory to another file system.
             commands.run(

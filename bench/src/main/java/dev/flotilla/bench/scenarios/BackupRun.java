@@ -56,7 +56,8 @@ record BackupRun(
   /** One in this many keys is changed between the two backups. */
   static final int CHANGED_KEY_STRIDE = 100;
 
-  // The variant labels of the samples.
+  // The labels (variants) under which the results are stored. "up" is the command that starts a
+  // cluster.
   static final String EMPTY_START = "up";
   static final String IMPORT = "import";
   static final String EXPORT = "export";

@@ -31,8 +31,9 @@ import picocli.CommandLine.Option;
 
 /**
  * The {@code bench/run watching} command, which measures the overhead of monitoring. The command
- * compares writes without monitoring, with the dashboard's event stream and metrics scrapes, and
- * with a browser that also shows the dashboard.
+ * compares writes without monitoring, with the dashboard's event stream (feed) and metrics scrapes,
+ * and with a browser that also shows the dashboard. Writes are sent both as HTTP form posts and
+ * over the Java client's native gRPC stream.
  */
 @Command(
     name = "watching",
@@ -43,11 +44,13 @@ import picocli.CommandLine.Option;
 public final class MonitoringBenchmark extends Benchmark {
   private static final double LEAD_IN_SECONDS = 3;
 
+  // By default, 5 rounds of 15 seconds, after 60 seconds of warm-up.
   @Mixin private Timing timing = new Timing(5, 15, 60);
 
   @Option(
       names = "--clients",
-      description = "Concurrent clients, first for form posts to the balancer and then for the native stream.")
+      description =
+          "Concurrent clients, first for form posts to the balancer and then for the native stream.")
   private int clients = 64;
 
   @Option(
@@ -64,6 +67,7 @@ public final class MonitoringBenchmark extends Benchmark {
   private String browser = "chromium";
 
   public MonitoringBenchmark(BenchWorkspace workspace) {
+    // The number is the default base port.
     super(workspace, 23_080);
   }
 
@@ -81,7 +85,7 @@ public final class MonitoringBenchmark extends Benchmark {
   private void compare(Testbed testbed, TrialRunner runner)
       throws IOException, InterruptedException {
     // Resolve the browser to an absolute path, because it is started in a different working
-    // directory.
+    // directory. "dash" is the package to suggest if sh is missing.
     String program =
         Loopback.firstLine(
             "dash", "sh", "-c", "p=$(command -v \"$0\") && realpath -qes \"$p\"", browser);

@@ -43,6 +43,7 @@ public final class ScaleBenchmark extends Benchmark {
    */
   private static final int MIN_SHARE = 5;
 
+  // By default, 3 rounds of 20 seconds, and a base warm-up of 45 seconds.
   @Mixin private Timing timing = new Timing(3, 20, 45);
 
   @Option(
@@ -54,13 +55,17 @@ public final class ScaleBenchmark extends Benchmark {
       description = "The numbers of groups to measure. Each group has three dedicated nodes.")
   private List<Integer> groups = List.of();
 
-  @Option(names = "--share", paramLabel = "PERCENT", description = "CPU limit per node, as a share of one core.")
+  @Option(
+      names = "--share",
+      paramLabel = "PERCENT",
+      description = "CPU limit per node, as a share of one core.")
   private int share = 8;
 
   @Option(names = "--clients", description = "Clients per group, over the native stream.")
   private int clients = 64;
 
   public ScaleBenchmark(BenchWorkspace workspace) {
+    // The number is the default base port.
     super(workspace, 21_080);
   }
 

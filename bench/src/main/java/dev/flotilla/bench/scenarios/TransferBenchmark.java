@@ -28,8 +28,8 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * The {@code bench/run transfer} command, which measures the latency of HTTP writes at a fixed
- * rate, with and without leadership transfers.
+ * The {@code bench/run transfer} command, which measures the latency of writes (HTTP form posts) at
+ * a fixed rate, with and without leadership transfers.
  */
 @Command(
     name = "transfer",
@@ -42,6 +42,7 @@ public final class TransferBenchmark extends Benchmark {
   private static final double LEAD_IN_SECONDS = 2;
   private static final Pattern DONE = Pattern.compile("\"done\" *: *true");
 
+  // By default, 3 rounds of 60 seconds, after 60 seconds of warm-up.
   @Mixin private Timing timing = new Timing(3, 60, 60);
 
   @Option(names = "--rate", description = "SETs per second, sent as form posts.")
@@ -55,6 +56,7 @@ public final class TransferBenchmark extends Benchmark {
   private double intervalSeconds = 2;
 
   public TransferBenchmark(BenchWorkspace workspace) {
+    // The number is the default base port.
     super(workspace, 22_080);
   }
 

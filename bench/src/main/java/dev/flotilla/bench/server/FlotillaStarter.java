@@ -47,6 +47,7 @@ public record FlotillaStarter(int portOffset, List<String> options, Map<String, 
 
   @Override
   public String version(BenchEnvironment environment) throws IOException, InterruptedException {
+    // The first argument is the package to suggest if the program is missing.
     return Loopback.firstLine(
         "git", "git", "-C", environment.checkout().toString(), "describe", "--always");
   }
@@ -78,6 +79,10 @@ public record FlotillaStarter(int portOffset, List<String> options, Map<String, 
     return servers(data);
   }
 
+  /**
+   * Records the groups' leaders before the benchmark suspends the processes, and returns the action
+   * that restores them.
+   */
   @Override
   public Recovery beforePause(Servers servers) {
     return GroupLeaders.of(servers.addresses().subList(1, servers.addresses().size()))::restore;

@@ -29,6 +29,7 @@ public final class Machine {
    * changes.
    */
   public static String commit(Path root) throws IOException, InterruptedException {
+    // The first argument is the package to suggest if the program is missing.
     String commit =
         Loopback.firstLine("git", "git", "-C", root.toString(), "rev-parse", "--short=8", "HEAD");
     if (!commit.matches("[0-9a-f]+")) {

@@ -20,6 +20,7 @@ import tools.jackson.databind.json.JsonMapper;
  *
  * @param sources the environment that names the checkout
  * @param protocolOption the name of the option that selects the protocol in that checkout
+ * @param scale the size of the run, which is reduced for a quick smoke test
  */
 record CheckoutLoadGenerator(
     BenchEnvironment sources, String protocolOption, Deployment cluster, Scale scale) {

@@ -27,7 +27,8 @@ record CostPart(Testbed testbed, TrialRunner runner, Scale scale) {
     BulkLoader.overHttp(cluster.address(), new BulkKeys(Scale.VALUE_BYTES)).load(0, keys);
     Wrk forms = new Wrk(cluster.processes, cluster.address(), Wrk.FORM, keys, Scale.VALUE_BYTES);
     // Warm up the reads between two write phases, because reads make the JVMs recompile shared
-    // code.
+    // code. Each warm-up has a name, under which it runs once per cluster, and a length in seconds.
+    // Checked reads verify their responses.
     runner.warmUp(cluster, "the first writes", 8, forms::writes);
     runner.warmUp(cluster, EtcdParts.HTTP_READS, 12, forms::checkedReads);
     runner.warmUp(cluster, EtcdParts.HTTP_WRITES, 36, forms::writes);

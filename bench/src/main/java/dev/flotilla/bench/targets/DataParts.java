@@ -23,12 +23,15 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * The benchmark parts that use millions of keys: how the data size affects throughput, and how fast
- * bulk loading is compared with single writes (HTTP form posts).
+ * bulk loading is compared with single writes (HTTP form posts). The numbers passed to the runner
+ * are the lengths of warm-ups and trials in seconds, or 0 for a fixed amount of work. Each named
+ * warm-up runs once per cluster.
  */
 record DataParts(Testbed testbed, TrialRunner runner, Scale scale) {
   private static final int SMALL_KEYS = 300_000;
   private static final int LARGE_KEYS = 3_000_000;
   private static final int KEYS_PER_TRIAL = 200_000;
+  // Numbered keys with values of 256 bytes.
   private static final BulkKeys KEYS = new BulkKeys(256);
   private static final Duration IMPORT_TIMEOUT = Duration.ofMinutes(2);
 

@@ -91,6 +91,8 @@ record H2load(Processes processes, List<String> arguments, int minResponseBytes)
     double seconds = Double.parseDouble(result.group(1)) * unit;
     long responses = Long.parseLong(result.group(3));
     long succeeded = Math.min(responses, Long.parseLong(result.group(5)) / minResponseBytes);
+    // The zeros are the unmeasured lead-in time and the latency percentiles, which are not
+    // reported.
     return new Reading(
         succeeded / seconds,
         seconds,

@@ -65,6 +65,7 @@ record KubernetesStarter(String program, String store, int portOffset) implement
                 "--service-cluster-ip-range=10.0.0.0/24"),
             Map.of());
     for (String path : List.of("/readyz", NAMESPACE)) {
+      // Probe with the h2load tool, accepting any successful response of at least one byte.
       H2load probe =
           new H2load(processes, List.of(authorization(), "https://" + address + path), 1);
       Await.until(

@@ -41,6 +41,8 @@ public record StartParts(Testbed testbed, TrialRunner turns, Scale scale) {
           awaitWrite(cluster);
           JsonNode leader = leader(cluster);
           samples.add(
+              // The trial has no fixed duration (0 seconds), no variant label, and no processes
+              // whose resource usage is measured.
               turns.runTrial(
                   Experiment.FAILOVER,
                   round,
@@ -80,6 +82,7 @@ public record StartParts(Testbed testbed, TrialRunner turns, Scale scale) {
     long startNanos = System.nanoTime();
     process.destroyForcibly();
     awaitWrite(cluster);
+    // The result is one operation, without failures, that took the whole failover time.
     return Reading.of(1, startNanos, 0);
   }
 

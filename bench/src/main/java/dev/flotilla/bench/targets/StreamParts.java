@@ -22,7 +22,8 @@ import java.util.List;
 
 /**
  * The benchmark parts that use the Java client's native gRPC stream. They compare many groups with
- * one, this build with a baseline commit, and Flotilla with etcd and RheaKV.
+ * one, this build with a baseline commit, and Flotilla with etcd and RheaKV. The numbers passed to
+ * the runner are the durations of warm-ups and trials, in seconds.
  */
 record StreamParts(Testbed testbed, TrialRunner runner, JavaClients clients, Scale scale) {
 
@@ -72,6 +73,7 @@ record StreamParts(Testbed testbed, TrialRunner runner, JavaClients clients, Sca
     Deployment baseline = testbed.get(Kind.BASELINE);
     CheckoutLoadGenerator currentLoad =
         new CheckoutLoadGenerator(testbed.environment, "--protocol", current, scale);
+    // In the baseline commit, the option --protocol is called --door.
     CheckoutLoadGenerator baselineLoad =
         new CheckoutLoadGenerator(testbed.environmentFor(Kind.BASELINE), "--door", baseline, scale);
     for (Mix mix : List.of(Mix.SET, Mix.GET)) {
@@ -106,6 +108,7 @@ record StreamParts(Testbed testbed, TrialRunner runner, JavaClients clients, Sca
     compare(Experiment.SEPARATE_READS, false, Mix.GET);
     List<Candidate> singleClient = new ArrayList<>();
     for (Competitor competitor : COMPETITORS) {
+      // One request in flight, in a closed loop (rate 0), after an unmeasured 0.1 seconds.
       Reading.Generator load =
           clients.load(competitor.kind(), new LoadCase(competitor.shared(), Mix.SET, 1), 0, 0.1);
       singleClient.add(new Candidate(competitor.subject(), testbed.get(competitor.kind()), load));

@@ -78,7 +78,8 @@ public final class TargetsBenchmark extends Benchmark {
 
   @Option(
       names = "--quick",
-      description = "A smoke test with one short round and few keys. The figures are not meaningful.")
+      description =
+          "A smoke test with one short round and few keys. The figures are not meaningful.")
   private boolean quick;
 
   // The option has no effect, and is accepted only because scripts may still pass it.
@@ -93,6 +94,7 @@ public final class TargetsBenchmark extends Benchmark {
   private int rounds = 3;
 
   public TargetsBenchmark(BenchWorkspace workspace) {
+    // The number is the default base port.
     super(workspace, 25_080);
   }
 
@@ -161,6 +163,7 @@ public final class TargetsBenchmark extends Benchmark {
       programs.put("RheaKV", PlainServers.Java.RHEAKV);
     }
     if (isChosen(Part.KUBERNETES)) {
+      // Only the version is queried, so the starter needs no store address or port offset.
       programs.put("kube-apiserver", new KubernetesStarter(workspace.kubeApiServer(), "", 0));
     }
     return programs;

@@ -25,6 +25,11 @@ public record Wrk(Processes processes, String address, String protocol, int keys
   static final String JSON = "json";
 
   private static final String SCRIPT = "requests.lua";
+
+  /**
+   * The script's summary line: successful requests, seconds, median and 99th percentile latency in
+   * milliseconds, failures, and reads of absent keys.
+   */
   private static final Pattern RESULT =
       Pattern.compile("result (\\d+) (\\S+) (\\S+) (\\S+) (\\d+) (\\d+)");
 
@@ -77,6 +82,7 @@ public record Wrk(Processes processes, String address, String protocol, int keys
       throw new IOException(result.group(6) + " reads have not found their key");
     }
     double seconds = Double.parseDouble(result.group(2));
+    // The 0 is the unmeasured lead-in time, which wrk does not have.
     return new Reading(
         Long.parseLong(result.group(1)) / seconds,
         seconds,

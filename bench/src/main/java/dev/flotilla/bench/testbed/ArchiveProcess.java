@@ -49,7 +49,10 @@ public record ArchiveProcess(
     }
   }
 
-  /** Stops the service, prints the gaps and failures that it logged, and deletes its backups. */
+  /**
+   * Stops the service, prints the failures and the gaps in the archived log that it reported, and
+   * deletes its backups.
+   */
   public void stop() throws IOException, InterruptedException {
     processes.close();
     Files.readAllLines(processes.logFile(NAME)).stream()

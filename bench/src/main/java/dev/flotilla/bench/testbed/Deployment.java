@@ -111,7 +111,11 @@ public final class Deployment {
     processes.signal(name, pids);
   }
 
-  /** Returns the configuration of a load generator for these servers that preloads all keys. */
+  /**
+   * Returns the configuration of a load generator for these servers that preloads all keys.
+   *
+   * @param drivers the name of the class that creates the system's clients
+   */
   public LocalLoadClient.Config clientConfig(String drivers, int keys) {
     return new LocalLoadClient.Config(
         drivers, servers.cluster(), servers.addresses(), keys, Scale.VALUE_BYTES, true);

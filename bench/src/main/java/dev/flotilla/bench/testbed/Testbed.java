@@ -30,8 +30,10 @@ public final class Testbed implements AutoCloseable {
   /** The systems that may run at the same time, each on separate ports. */
   public enum Kind {
     FLOTILLA(300),
+    /** A Flotilla cluster that is loaded with a large data set. */
     LARGE_DATA(310),
     MANY_GROUPS(320),
+    /** A Flotilla cluster that runs an old commit, for comparison. */
     BASELINE(330),
     ETCD(0),
     RHEAKV(0),
@@ -39,6 +41,7 @@ public final class Testbed implements AutoCloseable {
     VALKEY(250),
     KVROCKS(260),
     SECOND_BALANCER(270),
+    /** An additional Flotilla balancer with a small heap. */
     SMALL_BALANCER(280),
     KUBERNETES_ON_FLOTILLA(340),
     KUBERNETES_ON_ETCD(341),

@@ -140,6 +140,7 @@ public final class TrialRunner {
             throw new IOException(
                 "no request to " + RunLog.label(candidate.subject()) + " has succeeded");
           }
+          // Only the CPU time is adjusted, not the written bytes or the peak memory.
           ProcessUsage after =
               usageWithoutJit(candidate).plus(new ProcessUsage(deferredNanos, 0, 0));
           storageNanosAfterRun.put(candidate, storageNanos(candidate));
@@ -156,6 +157,10 @@ public final class TrialRunner {
         });
   }
 
+  /**
+   * Returns the CPU time of the background storage threads of RocksDB and of Flotilla's state
+   * machines.
+   */
   private static long storageNanos(Candidate candidate) {
     return ThreadCpu.nanos(Path.of("/proc"), candidate.pids(), "rocksdb:", "state-");
   }
@@ -322,6 +327,8 @@ public final class TrialRunner {
       Reading reading,
       ProcessUsage used,
       double idleCores) {
+    // The resource usage includes the lead-in (the unmeasured load at the start of a run), so its
+    // operations count too.
     double operations =
         Math.max(1, reading.perSecond() * (reading.leadInSeconds() + reading.seconds()));
     Sample sample =

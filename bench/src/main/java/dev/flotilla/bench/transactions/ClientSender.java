@@ -46,6 +46,9 @@ record ClientSender(FlotillaClient client) implements ClosedLoopLoad.Sender {
     return Request.put(set.key(), set.value());
   }
 
+  /**
+   * Verifies the value that a read returned. The serving group is unknown, and is reported as 0.
+   */
   private static CheckedAnswer check(LoadOperation.Get get, Optional<StoredValue> value) {
     return value
         .map(found -> CheckedAnswer.ofValue(get, found.bytes(), 0, found.revision()))

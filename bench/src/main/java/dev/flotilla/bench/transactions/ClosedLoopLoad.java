@@ -67,6 +67,8 @@ record ClosedLoopLoad(
    */
   Reading run(double leadInSeconds, double seconds) throws IOException, InterruptedException {
     Stats failed = new Stats();
+    // The plan has one load thread. Its seed (0) is unused, because a closed loop has no random
+    // arrival times.
     LoadPlan plan =
         new LoadPlan(
             connections -> driver(connections, failed),

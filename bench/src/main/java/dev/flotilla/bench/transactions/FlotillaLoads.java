@@ -38,6 +38,7 @@ final class FlotillaLoads implements AutoCloseable {
     this.data = dataset;
     List<String> addresses = cluster.servers.addresses();
     List<String> nodes = addresses.subList(1, addresses.size());
+    // Preload over the native gRPC protocol, with one thread, shared connections and a fixed seed.
     try (NativeDrivers drivers =
         new NativeDrivers(cluster.servers.cluster(), nodes, 1, false, SystemDrivers.TIMEOUT)) {
       pairs = new KeyPairs(keys, number -> drivers.groupOf(dataset.key(number)));

@@ -44,6 +44,9 @@ import picocli.CommandLine.Option;
       "Three groups warm up for --warmup, with the selected workloads in rotation, and each other system for an eighth of that time. A system that is not installed is skipped; the environment variable MONGOD can name MongoDB's executable."
     })
 public final class TransactionsBenchmark extends Benchmark {
+  /**
+   * The unmeasured load at the start of each trial (one measured run, a "turn" in the help texts).
+   */
   static final double LEAD_IN_SECONDS = 0.3;
 
   private static final int MIN_KEYS = 100;
@@ -76,6 +79,7 @@ public final class TransactionsBenchmark extends Benchmark {
     }
   }
 
+  /** The defaults are 3 rounds, trials of 3 seconds, and a warm-up of 120 seconds. */
   @Mixin private Timing timing = new Timing(3, 3, 120);
 
   @Option(
@@ -94,17 +98,24 @@ public final class TransactionsBenchmark extends Benchmark {
       description = "The systems to compare transfers with, or none.")
   private List<String> rivals = List.of();
 
-  @Option(names = "--nodes", paramLabel = "N", description = "Number of nodes that host the three groups.")
+  @Option(
+      names = "--nodes",
+      paramLabel = "N",
+      description = "Number of nodes that host the three groups.")
   private int nodes = 3;
 
-  @Option(names = "--keys", paramLabel = "N", description = "Number of keys, and of accounts for transfers.")
+  @Option(
+      names = "--keys",
+      paramLabel = "N",
+      description = "Number of keys, and of accounts for transfers.")
   private int keys = 10_000;
 
   @Option(
       names = "--timeout",
       paramLabel = "TIME",
       converter = Converters.PositiveSeconds.class,
-      description = "Transaction timeout in the part contention. It can expire only in a run that lasts longer.")
+      description =
+          "Transaction timeout in the part contention. It can expire only in a run that lasts longer.")
   private double timeout = 2;
 
   private final MongoStarter mongo =
@@ -112,6 +123,7 @@ public final class TransactionsBenchmark extends Benchmark {
   private Set<String> installed = Set.of();
 
   public TransactionsBenchmark(BenchWorkspace workspace) {
+    // The number is the default base port.
     super(workspace, 30_080);
   }
 

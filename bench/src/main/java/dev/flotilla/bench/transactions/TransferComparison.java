@@ -44,6 +44,7 @@ final class TransferComparison implements AutoCloseable {
   void add(Subject subject, Deployment servers, AccountStore store, double warmUpSeconds)
       throws IOException, InterruptedException {
     ClosedLoopLoad load = ClosedLoopLoad.ofTransfers(store, book, Scale.CLIENTS, log);
+    // The first argument of run is the lead-in, the seconds of load before measuring begins.
     double perSecond = load.run(0, warmUpSeconds).perSecond();
     log.print("warmed up %s by transfers, %,.0f a second", RunLog.label(subject), perSecond);
     servers.pause();

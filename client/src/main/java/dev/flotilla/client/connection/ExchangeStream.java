@@ -60,7 +60,8 @@ final class ExchangeStream {
   /**
    * Opens the stream.
    *
-   * @param control whether to call the service {@code Control} instead of {@code Client}
+   * @param control whether to call the gRPC service {@code Control}, which only nodes may use,
+   *     instead of {@code Client}
    */
   void start(boolean control) {
     if (control) {

@@ -98,13 +98,14 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
       this(clusterId, maxRequestBytes, maxBackoffMillis, maxUnanswered, idleMillis, false, false);
     }
 
+    /**
+     * Returns the default options, whose size limit fits the largest message of a two-phase commit.
+     */
     public static Options of(String clusterId) {
       return new Options(clusterId, TxnLimits.MAX_STEP_BYTES, 200, Integer.MAX_VALUE, 0);
     }
 
-    /**
-     * Returns options for the control plane, whose commands a node proposes as internal commands.
-     */
+    /** Returns options for the control plane, whose commands are marked as coming from a node. */
     public Options forControl() {
       return new Options(
           clusterId, maxRequestBytes, maxBackoffMillis, maxUnanswered, idleMillis, true, true);
@@ -355,6 +356,8 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
   private RequestBatch nextBatch() {
     RequestBatch.Builder batch = RequestBatch.newBuilder();
     if (!clusterIdSent) {
+      // The level is the newest feature level (cluster-wide format version) that this client
+      // supports.
       batch.setClusterId(options.clusterId).setLevel(Levels.NEWEST).setInternal(options.internal);
     }
     long now = System.nanoTime();

@@ -20,7 +20,9 @@ final class PendingRequest extends DeadlineWheel.Item {
   /** The consistency of a query, or null for a command. */
   private final @Nullable ReadConsistency consistency;
 
+  /** The log index that a replica must have applied before it serves a stale query. */
   private final long minIndex;
+
   private final long deadlineNanos;
   private final Consumer<Reply> onReply;
   private long id;

@@ -71,6 +71,7 @@ final class Pings {
     }
     roundTrip.add(nowNanos, nowNanos - sentNanos);
     replyCount = Math.min(replyCount + 1, WARM_UP_PINGS + MAX_DOUBLINGS);
+    // The WAN round-trip time is 0 for a link that is fast enough to be within one data centre.
     boolean looksNear = roundTrip.distanceNanos() == 0;
     // Only the current sample proves that the node is near; older ones may be from another stream.
     isNear |= RoundTrip.distance(nowNanos - sentNanos) == 0;

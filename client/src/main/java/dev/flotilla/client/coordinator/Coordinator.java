@@ -48,13 +48,17 @@ public final class Coordinator implements TxnService {
    */
   private static final int BYTES_PER_OP = 512;
 
+  /** Sends the steps (the individual requests of a two-phase commit) to their groups. */
   final StepRouter router;
+
   final RandomGenerator random;
 
   /** Issues the timestamps that decide which of two conflicting transactions is older. */
   final Ballots ballots;
 
+  /** Orders this router's transactions that share keys. */
   final AttemptQueue queue;
+
   final RoutedLockSteps steps;
 
   /** The commit decisions that are no longer needed and await deletion. */
@@ -85,6 +89,7 @@ public final class Coordinator implements TxnService {
       return CompletableFuture.completedFuture(invalid);
     }
     if (txn.ops().isEmpty()) {
+      // No group is involved, so the group id and the term are 0.
       return CompletableFuture.completedFuture(new KvAnswer.Committed(0, 0, List.of()));
     }
     TxnPlan plan = new TxnPlan(txn);
@@ -108,8 +113,9 @@ public final class Coordinator implements TxnService {
   }
 
   /**
-   * Releases the reservations (advisory holds on contended keys, "claims" on the wire) of a batch
-   * of commands. The responses are ignored, because reservations soon expire anyway.
+   * Releases a caller's reservations (advisory holds on contended keys, "claims" on the wire), with
+   * one {@code Snapshot} query for each part (one group's share of the keys). The responses are
+   * ignored, because reservations soon expire anyway.
    */
   private CompletableFuture<KvAnswer> releaseReservations(TxnPlan plan, long timeoutNanos) {
     Snapshot.Builder end = plan.withReservation(Snapshot.newBuilder().setEndsClaims(true));

@@ -26,7 +26,10 @@ import java.util.concurrent.CompletableFuture;
  * <p>Each round begins after all responses of the previous round, so the fields need no lock.
  */
 final class PerGroupRead {
-  /** The operations that one group has yet to read, and the limit on the size of their values. */
+  /**
+   * The operations that one group has yet to read (its part of the transaction), and the limit on
+   * the size of their values.
+   */
   private record PendingRead(TxnPart part, int valueBytes) {}
 
   private final StepRouter router;
@@ -71,6 +74,7 @@ final class PerGroupRead {
 
   private CompletableFuture<GroupAnswer> send(PendingRead unread) {
     TxnPart part = unread.part;
+    // With awaitsTurn, the group rejects the read while another reservation has priority on a key.
     Snapshot.Builder read =
         Snapshot.newBuilder()
             .setPart(part.message().setMaxValueBytes(unread.valueBytes))

@@ -32,8 +32,8 @@ record RoutedLockSteps(StepRouter router) {
   private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /**
-   * Applies the writes of the listed locks, and rolls back the attempt's other locks in the same
-   * slots.
+   * Releases an attempt's locks in the listed slots. A lock's writes are applied if its entry has
+   * the lock number that the prepare phase returned, and are otherwise rolled back.
    */
   CompletableFuture<Boolean> resolve(Attempt attempt, List<SlotLock> locks, long timeoutNanos) {
     Function<List<SlotLock>, Command.Builder> resolve =
@@ -90,6 +90,7 @@ record RoutedLockSteps(StepRouter router) {
     }
 
     private CompletableFuture<Boolean> sendToOwner(List<T> items) {
+      // Any of the slots routes the request, and the response is small.
       StepRequest step =
           StepRequest.of(command.apply(items), slotOf.applyAsInt(items.getFirst()), false);
       return router

@@ -118,6 +118,8 @@ final class SnapshotCall {
             .setPart(part.message().setMaxValueBytes(valueBytes))
             .setStampsOnly(stampsOnly);
     if (!stampsOnly) {
+      // The first round also places the caller's reservation (an advisory hold on the keys), if
+      // any.
       plan.withReservation(snapshot);
     }
     boolean large =

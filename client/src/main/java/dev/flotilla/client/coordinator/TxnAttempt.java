@@ -88,9 +88,11 @@ final class TxnAttempt {
   /**
    * Creates an attempt.
    *
+   * @param identity the sequence number by which the retry session recognises the transaction
    * @param parts the operations by group, with the primary's group first
-   * @param reservation the reservation ("claim" on the wire) with which the steps yield to older
-   *     batches of commands that have reserved the same keys, or null to ignore reservations
+   * @param reservation the caller's reservation (an advisory hold on contended keys, "claim" on the
+   *     wire), with which the steps yield to older reservations of the same keys, or null to ignore
+   *     reservations
    */
   TxnAttempt(
       Coordinator coordinator,
@@ -140,6 +142,7 @@ final class TxnAttempt {
   }
 
   private CompletableFuture<GroupAnswer> sendPrepare(TxnPart part) {
+    // "Keep" says how much of the result the retry session stores.
     Prepare.Builder prepare =
         Prepare.newBuilder()
             .setAttempt(id)
@@ -237,8 +240,10 @@ final class TxnAttempt {
       return commit.setFailure(failure);
     }
     commit.setPart(plan.message(primaryPart, router.level())).addAllLocks(locks);
+    // A full storage quota still admits a transaction that deletes an existing key, so each part
+    // says whether the deletes are in its own group or elsewhere.
     if (commit.getPart().getDeletes() == Deletes.DELETES_ELSEWHERE && !results.hasDeletedKey()) {
-      // only this group's deletes can still find a key
+      // The other groups deleted nothing, so only this group's deletes can still qualify.
       commit.getPartBuilder().setDeletes(Deletes.DELETES_HERE);
     }
     if (reservation != null && !inDoubt) {
@@ -257,7 +262,8 @@ final class TxnAttempt {
           case STATUS_FENCED, STATUS_CLAIMED, STATUS_SESSION_EXPIRED, STATUS_INVALID -> true;
           default -> step.retryReason() != null;
         };
-    // A decision shows that an earlier copy has committed, even if its answer is forgotten.
+    // Locks in the response come from a stored commit decision. An earlier copy has then committed,
+    // even if the session no longer has its result.
     return step.inDoubt() || !refused || step.result().getLocksCount() > 0;
   }
 
@@ -272,6 +278,7 @@ final class TxnAttempt {
       // Only the session knows the outcome of an earlier copy, so resend without the reservation.
       return inDoubt ? commit() : end(new KvAnswer.KeyReserved(answer.group(), answer.term()));
     }
+    // The primary's slot rejects all ballots up to its fence, so this attempt can never commit.
     if (result.getStatus() == Status.STATUS_FENCED) {
       coordinator.ballots.observe(result.getFence());
       String message = "the transaction was too slow to keep its locks";

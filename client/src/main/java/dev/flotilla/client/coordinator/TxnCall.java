@@ -40,7 +40,12 @@ final class TxnCall {
   private final Coordinator coordinator;
   private final StepRouter router;
   private final TxnPlan plan;
+
+  /**
+   * The client id and sequence number by which the cluster deduplicates the transaction's retries.
+   */
   private final TxnIdentity identity;
+
   private final boolean hasCallerIdentity;
   private final TxnDeadline deadline;
   private final long startNanos;
@@ -50,6 +55,8 @@ final class TxnCall {
 
   private final CompletableFuture<KvAnswer> answer = new CompletableFuture<>();
   private CompletableFuture<?> released = CompletableFuture.completedFuture(true);
+
+  /** How the transaction is being executed, for metrics. */
   private TxnPath path = TxnPath.SNAPSHOT;
 
   /**
@@ -153,12 +160,13 @@ final class TxnCall {
     Attempt id =
         Attempt.newBuilder()
             .setBallot(ballot)
-            // needed only for locks
+            // The random number makes the id unique, which only an attempt with locks needs.
             .setRandom(parts.size() == 1 ? 0 : coordinator.random.nextLong())
             .setAnchorSlot(plan.primarySlot())
             .build();
-    // A conflicting key reservation ("claim" on the wire) rejects a step before deduplication,
-    // which may already have the result. A possible retry therefore carries no reservation.
+    // A reservation ("claim" on the wire) is an advisory hold on contended keys. A conflict with an
+    // older one rejects a request before deduplication, which may already have the result. A
+    // possible retry therefore carries no reservation.
     Claim reservation = inDoubt || hasCallerIdentity ? null : plan.writeReservation();
     TxnAttempt attempt =
         new TxnAttempt(coordinator, plan, identity, deadline, id, parts, reservation);

@@ -12,8 +12,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The deadline of a transaction and the back-off between its retries. Only one thread at a time may
- * use an instance.
+ * The deadline of a transaction, and the back-off between the retries of its steps (the individual
+ * requests of a two-phase commit, such as Prepare and Commit). Only one thread at a time may use an
+ * instance.
  */
 final class TxnDeadline {
   private static final long MIN_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);

@@ -24,9 +24,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The properties that all two-phase commit attempts of a transaction share, regardless of which
- * groups own its slots. A part is one group's share of the operations. A reservation ("claim" on
- * the wire) is an advisory hold on keys that makes younger batches of commands yield to an older
- * one.
+ * groups own its slots. A part is one group's share of the operations, and a step is one request to
+ * a group. A reservation ("claim" on the wire) is an advisory hold on contended keys that makes
+ * younger writers yield to an older one.
  */
 final class TxnPlan {
   private final List<Command> ops;
@@ -93,10 +93,14 @@ final class TxnPlan {
     return keep == Keep.KEEP_RESULTS;
   }
 
+  /**
+   * Returns whether the transaction waits for this router's other transactions on the same keys.
+   */
   boolean isQueued() {
     return mode == Mode.QUEUED;
   }
 
+  /** Returns whether this is a read that is atomic only within each group. */
   boolean isPerGroupRead() {
     return mode == Mode.PER_GROUP || yieldsToReservations();
   }
@@ -121,10 +125,13 @@ final class TxnPlan {
    * enables new formats).
    */
   Part.Builder message(TxnPart part, int level) {
+    // "Large" selects the higher size limit of release 0.5.
     Part.Builder message = part.message().setLarge(level >= Levels.V0_5);
     if (!writes()) {
       return message.setMaxValueBytes(valueLimit);
     }
+    // A full storage quota still admits a transaction that deletes an existing key, so the group
+    // must know whether the deletes are all in its own part.
     int deletes = isQueued() && level >= Levels.V0_5 ? countDeletes(ops) : 0;
     if (deletes == 0) {
       return message;

@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Collects the results of a transaction's parts (each group's share of the operations) and builds
- * the response. The primary is the group that decides the two-phase commit.
+ * the response. The primary is the group that decides the two-phase commit, and a step is one
+ * request to a group.
  */
 final class TxnResults {
   private final TxnPlan plan;
@@ -67,6 +68,10 @@ final class TxnResults {
     return null;
   }
 
+  /**
+   * Returns the size of a key's value and of its sub-records (such as a collection's pages), which
+   * the wire format also calls parts.
+   */
   private static long bytesOf(CommandResult result) {
     long bytes = result.getValue().size();
     for (int i = 0; i < result.getPartsCount(); i++) {
@@ -107,7 +112,8 @@ final class TxnResults {
       return new KvAnswer.Committed(primary.group(), primary.term(), List.of());
     }
     if (plan.keepsResults()) {
-      // The stored results may come from an earlier attempt, so they replace those collected here.
+      // The primary stores the results to deduplicate retries. They may come from an earlier
+      // attempt, so they replace those collected here.
       requireCount(result.getResultsList(), results.length);
       return new KvAnswer.Committed(primary.group(), primary.term(), result.getResultsList());
     }

@@ -98,6 +98,7 @@ public final class AnswerFormat {
                   result(Kind.KIND_OUT_OF_BOUNDS, rejected.revision()).setNumber(rejected.value()));
           case KvAnswer.ConditionFailed rejected ->
               out.setKey(result(Kind.KIND_CONDITION_FAILED, rejected.revision()));
+          // The change revision also counts changes of only the expiry. The clock is the group's.
           case KvAnswer.Found found ->
               out.setKey(
                   result(Kind.KIND_FOUND, found.revision())
@@ -110,6 +111,8 @@ public final class AnswerFormat {
           case KvAnswer.Committed done ->
               out.setCommitted(TxnResults.newBuilder().addAllResults(done.results()));
           case KvAnswer.OpFailed failed -> encodeKv(failed.cause()).setFailedOp(failed.op());
+          // The next four never reach a client: summed key sizes, Redis hashes with expired fields,
+          // key counts, and conflicts with a reservation (an advisory hold on a key, or "claim").
           case KvAnswer.Sums unused -> throw new IllegalArgumentException("no call asks for sums");
           case KvAnswer.DueKeys unused ->
               throw new IllegalArgumentException("no call asks for due keys");
@@ -137,6 +140,7 @@ public final class AnswerFormat {
   }
 
   private static KeyList.Builder list(KvAnswer.Keys page) {
+    // messagesPerDelete estimates the watch messages that deleting one listed key would cause.
     KeyList.Builder list = KeyList.newBuilder().setMessagesPerDelete(page.messagesPerDelete());
     for (KvAnswer.Key key : page.keys()) {
       KeyInfo.Builder info =
@@ -175,6 +179,8 @@ public final class AnswerFormat {
     }
     if (answer.hasKeys()) {
       KeyList list = answer.getKeys();
+      // The balancer has already handled slot migrations, so the page gets the initial slot table
+      // version (1) and omits no migrating slots.
       return new KvAnswer.Keys(
           group,
           term,

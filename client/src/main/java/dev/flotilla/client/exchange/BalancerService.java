@@ -70,6 +70,10 @@ public final class BalancerService implements KvService, MvccService {
    */
   private volatile @Nullable Layout layout;
 
+  /**
+   * Whether the balancer and the feature level (the cluster-wide version that enables new formats)
+   * support watches that omit values.
+   */
   private volatile boolean supportsNamesOnlyWatch;
 
   public BalancerService(Balancers balancers, TaskLoop loop, RouterEvents events) {
@@ -126,8 +130,9 @@ public final class BalancerService implements KvService, MvccService {
   }
 
   /**
-   * Probes a group with a linearizable read, which also needs a quorum but, unlike a probe command,
-   * does not require the {@code observe} privilege.
+   * Checks a group's availability with a linearizable read, and reports success as an empty write
+   * result. The read needs a quorum just as a no-op write does, but not the {@code observe}
+   * permission.
    */
   private CompletableFuture<KvAnswer> probe(int group, CallOptions options) {
     return execute(
@@ -142,6 +147,7 @@ public final class BalancerService implements KvService, MvccService {
   @Override
   public CompletableFuture<MvccAnswer> execute(MvccRequest request, CallOptions options) {
     boolean command = request instanceof MvccRequest.Execute;
+    // A read with a minimum log index waits until the replica has applied that index.
     boolean isLongPoll = request instanceof MvccRequest.Read read && read.minIndex() > 0;
     Op query = isLongPoll ? Op.MVCC_WATCH : Op.MVCC_QUERY;
     return recordLatency(
@@ -235,6 +241,7 @@ public final class BalancerService implements KvService, MvccService {
       @Nullable WatchPosition awaited,
       boolean namesOnly,
       KeyWatch.Listener listener) {
+    // knowsTypes declares that this client handles Redis collections as well as strings.
     WatchKeys.Builder watch =
         WatchKeys.newBuilder()
             .setRange(CallFormat.range(keys))

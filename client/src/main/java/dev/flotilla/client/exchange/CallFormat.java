@@ -68,6 +68,7 @@ public final class CallFormat {
             case GET -> call.setGet(read.key()).setConsistency(consistency(read.consistency()));
             default -> throw unsupported(request);
           };
+      // knowsTypes declares that this client handles Redis collections as well as strings.
       case KvRequest.Scan scan ->
           call.setScan(
               (scan.slots() == null
@@ -90,6 +91,7 @@ public final class CallFormat {
     return new IllegalArgumentException("an exchange has no " + request.op().text());
   }
 
+  /** Encodes a request to a keyspace (an etcd-compatible MVCC store in one Raft group). */
   static Call.Builder encode(MvccRequest request) {
     return switch (request) {
       case MvccRequest.Execute execute ->
@@ -164,8 +166,8 @@ public final class CallFormat {
         && op.hasPut()
         && !op.getPut().hasCondition()
         && op.getPut().getEditsCount() == 0) {
-      // A fast path for plain puts: an import sends millions, and the generic traversal uses
-      // reflection.
+      // A fast path for puts without nested messages (a condition, or edits of a collection's
+      // pages): an import sends millions, and the generic traversal uses reflection.
       return !op.getUnknownFields().isEmpty() || !op.getPut().getUnknownFields().isEmpty();
     }
     if (value instanceof List<?> repeated) {
@@ -192,6 +194,7 @@ public final class CallFormat {
 
   private static Put.Builder sanitize(Put put) {
     requireNotNegative(put.getTtlMillis());
+    // The restored revision is the one that an import gives the key.
     requireNotNegative(put.getRestoredRevision());
     Put.Builder known = put.toBuilder().setUnknownFields(NO_FIELDS);
     // An empty condition would waste space in the log.
@@ -234,6 +237,7 @@ public final class CallFormat {
   private static Condition sanitize(Condition condition) {
     return switch (condition.getTestCase()) {
       case REVISION_IS -> Conditions.revisionIs(condition.getRevisionIs());
+      // Unlike the revision, the change revision also rises when only the TTL changes.
       case CHANGE_REVISION_IS -> Conditions.changeRevisionIs(condition.getChangeRevisionIs());
       case ABSENT -> Conditions.ABSENT;
       case PRESENT -> Conditions.PRESENT;

@@ -269,6 +269,8 @@ final class CallQueue {
     }
 
     private void onAnswer(Answer answer) {
+      // The credentials belong to a different user than the header names, as after a change of
+      // token.
       if (answer.hasOtherUser()) {
         onUserChanged(answer.getOtherUser());
         return;

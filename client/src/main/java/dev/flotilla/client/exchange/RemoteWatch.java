@@ -123,6 +123,7 @@ public final class RemoteWatch {
 
   /** Passes an update to the listener, and returns whether more can follow. */
   private boolean deliver(WatchUpdate update) throws IOException {
+    // "Loss" is the reason why further changes cannot be delivered.
     if (!update.getLoss().isEmpty()) {
       listener.lost(update.getLoss());
       return false;

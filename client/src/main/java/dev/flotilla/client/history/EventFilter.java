@@ -34,6 +34,10 @@ public record EventFilter(
     return new EventFilter(omitted, true, false, false);
   }
 
+  /**
+   * Starts a query with this filter. {@code knowsTypes} declares that the reader handles Redis
+   * collections as well as strings.
+   */
   ReadEvents.Builder query() {
     return ReadEvents.newBuilder()
         .setKnowsTypes(true)

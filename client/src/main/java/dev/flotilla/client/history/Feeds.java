@@ -15,7 +15,8 @@ public interface Feeds {
    * Subscribes to a group's events for a key range. No callback runs before this method returns.
    *
    * @param from the first log index to deliver
-   * @param state the group's response to {@link HistoryReader#STATE}
+   * @param state the group's newest and oldest revision, as returned for {@link
+   *     HistoryReader#STATE}
    */
   Subscription subscribe(
       int group, KeyInterval keys, long from, MvccAnswer.Read state, Subscriber subscriber);

@@ -28,7 +28,10 @@ import java.util.concurrent.CompletableFuture;
  */
 public record HistoryReader(
     MvccService service, int group, CallOptions options, EventFilter filter) {
-  /** The query for a group's newest and oldest revision. The response is small. */
+  /**
+   * The query for a group's newest and oldest revision. The response is small. {@code followsMoves}
+   * declares that the reader handles slot migrations.
+   */
   public static final Query STATE =
       Query.newBuilder().setState(GetState.newBuilder().setFollowsMoves(true)).build();
 
@@ -155,6 +158,7 @@ public record HistoryReader(
     EventPage page = result.getEvents();
     events.addAll(page.getEventsList());
     long next = Math.max(query.getRevision(), page.getNextRevision());
+    // A non-zero offset means that the page ended in the middle of a revision's events.
     if (page.getNextOffset() != 0) {
       ReadEvents.Builder rest = query.toBuilder().setRevision(next).setOffset(page.getNextOffset());
       if (query.getPrevKv() && bytesOf(events) > MAX_BYTES_WITH_PREVIOUS) {

@@ -83,8 +83,8 @@ public final class KeyWatch {
     void missed(WatchPosition position);
 
     /**
-     * Returns whether the caller may still read the keys. Checked before each delivery, and when
-     * idle.
+     * Returns whether the watch may continue, which requires that the caller may still read the
+     * keys. Checked before each delivery, and when idle.
      */
     default boolean isPermitted() {
       return true;
@@ -112,7 +112,8 @@ public final class KeyWatch {
   private final SortedMap<Integer, GroupWatch> groupWatches = new TreeMap<>();
 
   /**
-   * The running query for the position of a new watch, or for the next position after lost changes.
+   * The running query of all groups for the position of a new watch, or for the next position after
+   * lost changes.
    */
   private @Nullable EpochRound<MvccAnswer> positionQuery;
 
@@ -354,6 +355,10 @@ public final class KeyWatch {
       }
     }
 
+    /**
+     * Returns the first migration marker ({@code MovedIn}) whose source group has not been read far
+     * enough.
+     */
     private @Nullable Event firstBlockingMarker(List<Event> events) {
       for (Event event : events) {
         if (event.hasMovedIn() && !mayPass(event)) {

@@ -70,7 +70,10 @@ public final class KeyWatches implements AutoCloseable {
     return new KeyWatch(this, feeds, range, from, listener);
   }
 
-  /** Like {@link #watch}, but the groups filter the events. Such a watch shares no reads. */
+  /**
+   * Like {@link #watch}, but the groups filter the events. Such a watch polls the groups itself,
+   * instead of sharing the process's change feeds.
+   */
   public KeyWatch watch(
       KeyInterval range,
       Optional<WatchPosition> from,
@@ -128,6 +131,7 @@ public final class KeyWatches implements AutoCloseable {
    * group's history may begin later.
    */
   private CompletableFuture<MvccAnswer> orLogStart(int group, CompletableFuture<MvccAnswer> state) {
+    // An empty state at term 0 and log index 0.
     MvccAnswer start =
         new MvccAnswer.Read(
             group, 0, 0, QueryResult.newBuilder().setStatus(Status.STATUS_OK).build());
@@ -148,6 +152,7 @@ public final class KeyWatches implements AutoCloseable {
   public static WatchPosition positionOf(EpochRound.Result<MvccAnswer> round) {
     SortedMap<Integer, Long> entries = new TreeMap<>();
     SlotTable slots = round.layout().slots();
+    // The frozen index is where a group last stopped writing to slots that then migrated away.
     slots.groupEpochs().keySet().forEach(group -> entries.put(group, slots.frozenIndex(group) + 1));
     for (int group : round.layout().kvGroups()) {
       entries.put(
@@ -169,6 +174,7 @@ public final class KeyWatches implements AutoCloseable {
         : 0;
   }
 
+  /** Reads a group's state: its newest and oldest revision, and its epoch. */
   CompletableFuture<MvccAnswer> readState(int group) {
     return readState(group, options);
   }

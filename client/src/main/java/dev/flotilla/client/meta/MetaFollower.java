@@ -63,7 +63,8 @@ public final class MetaFollower implements AutoCloseable {
   private SortedMap<String, MetaCopy.Entry> entries = new TreeMap<>();
 
   /**
-   * The position of the first revision that the copy lacks, or of revision 0 if there is no copy.
+   * The position in the history: the first revision that the copy lacks (or 0 if there is no copy),
+   * the highest log index seen, and whether all events up to that index have been read.
    */
   private Cursor cursor = new Cursor(0, 0, false);
 

@@ -142,6 +142,7 @@ public final class MetaLayout {
           stored == null
               ? ClusterLevel.getDefaultInstance()
               : parse(ClusterLevel.parser(), LEVEL, stored);
+      // movesAllowed says whether slot migrations are enabled.
       router.learn(
           new Layout(
               router.layout().clusterId(),

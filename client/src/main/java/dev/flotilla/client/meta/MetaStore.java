@@ -72,6 +72,7 @@ public final class MetaStore {
     return read(Query.newBuilder().setRange(range).build());
   }
 
+  /** Runs a linearizable query, which has no minimum log index and may have a large response. */
   private CompletableFuture<QueryResult> read(Query query) {
     return service
         .execute(

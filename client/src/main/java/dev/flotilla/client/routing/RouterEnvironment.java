@@ -22,7 +22,10 @@ public record RouterEnvironment(Ticker ticker, Timer timer, RandomGenerator rand
     /** Runs {@code task} once after the delay, unless cancelled before. */
     Cancellable after(long delayNanos, Runnable task);
 
-    /** Returns the registry to which periodic tasks on this timer report their failures. */
+    /**
+     * Returns the registry to which periodic tasks on this timer report their failures. The default
+     * registry rethrows unchecked exceptions, so that tests notice them.
+     */
     default Tasks tasks() {
       return Tasks.STRICT;
     }

@@ -140,6 +140,7 @@ public final class BackupRecords {
     TargetRecord old =
         record.getTargetsOrDefault(request.getTarget(), TargetRecord.getDefaultInstance());
     Writer last = old.getWriter();
+    // A request's step acquires, renews or releases the lease, or retires (forgets) the target.
     boolean retires = request.getStep() == Step.STEP_RETIRE;
     boolean holdsLease = !retires && last.getToken() == request.getToken();
     if (request.getStep() == Step.STEP_RELEASE && !holdsLease) {
@@ -162,6 +163,7 @@ public final class BackupRecords {
     if (retires) {
       return next.removeTargets(request.getTarget()).build();
     }
+    // A writer asks to leave a generation if the nodes' data directories were rolled back.
     if (record.getGeneration() == 0 || record.getGeneration() == request.getLeaveGeneration()) {
       next.setGeneration(random.nextLong(1, Long.MAX_VALUE))
           .clearAncestors()
@@ -187,7 +189,8 @@ public final class BackupRecords {
     ArchiveProgress.Builder progress =
         (request.hasProgress() ? request.getProgress() : known).toBuilder();
     if (!holdsLease && !request.hasProgress()) {
-      // The previous writer may have lost the log entries that it had spooled to its local disk.
+      // The previous writer may have lost the log entries that it had spooled to its local disk, so
+      // the archived log index of each group is reset.
       progress.clearArchived();
     }
     // A timestamp of 0 means unchanged. Any other value is accepted, even an older one, because the
@@ -198,6 +201,7 @@ public final class BackupRecords {
     if (progress.getBackupMillis() == 0) {
       progress.setBackupMillis(known.getBackupMillis());
     }
+    // The writer's persistently failing background tasks, which the cluster's status shows.
     List<FailingTask> failing = Tasks.sanitize(progress.getFailingTasksList());
     progress.clearFailingTasks();
     if (request.getStep() == Step.STEP_RENEW) {
@@ -212,6 +216,7 @@ public final class BackupRecords {
                 .setToken(releases ? 0 : request.getToken())
                 .setExpiresAtMillis(nowMillis + ttlMillis))
         .setProgress(progress)
+        // How long nodes retain unarchived log entries. A continuous writer is a log archiver.
         .setKeepLogMillis(
             ttlMillis + (progress.getContinuous() ? ARCHIVER_RESTART_GRACE_MILLIS : 0))
         .build();

@@ -103,6 +103,7 @@ public final class CutCoordinator {
   }
 
   private static Cut requireSameGroups(Cut cut, ClusterState before, ClusterState after) {
+    // The specs (desired states) also list removed groups, and so reveal one that came and went.
     if (!before.groups().keySet().equals(after.groups().keySet())
         || !before.specs().keySet().equals(after.specs().keySet())) {
       throw new CutFailedException("a group was added or removed during the cut");
@@ -185,6 +186,7 @@ public final class CutCoordinator {
         requireConfirmed(group, answer.getVerdict(), roundMillis);
         cut.addGroups(position(leader, answer));
         if (group == metaGroup) {
+          // The cut's label is its timestamp, taken from the metadata group's clock.
           cut.setLabelMillis(answer.getGroupMillis());
         }
       });
@@ -194,6 +196,7 @@ public final class CutCoordinator {
 
     void requireConfirmed(int group, Verdict verdict, long roundMillis) {
       String name = layout(group).getName();
+      // The hold timed out before its release, so the leader accepted writes again.
       if (verdict == Verdict.VERDICT_LOG_GREW) {
         String reason = name + " released itself after " + limit.millis() + " ms";
         limit.onHoldExpired(roundMillis);

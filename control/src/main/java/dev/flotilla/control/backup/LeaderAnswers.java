@@ -38,6 +38,7 @@ final class LeaderAnswers {
   }
 
   private synchronized Optional<SortedMap<Integer, Leader>> merge(int node, HoldReply reply) {
+    // The reply lists the end of the log of each group that the node leads.
     for (LogEnd end : reply.getLeadsList()) {
       if (groups.contains(end.getGroup())) {
         leaders.merge(

@@ -337,6 +337,10 @@ public final class BalancerMembership implements AutoCloseable {
             serial);
   }
 
+  /**
+   * Returns whether the earlier process offered the same master names and did not shut down
+   * gracefully.
+   */
   private boolean isReturnFromFailure(BalancerRecord earlier) {
     return earlier.getMastersList().equals(self.getMastersList())
         && (earlier.getState() == State.STATE_STARTED || earlier.getState() == State.STATE_DOWN);

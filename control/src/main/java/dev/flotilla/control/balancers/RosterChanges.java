@@ -46,6 +46,8 @@ record RosterChanges(BalancerRoster roster, BalancerRecord self, long nowMillis)
   }
 
   private boolean isAtOwnAddress(BalancerRecord other) {
+    // "Named" means that the name was configured, not derived from the address. The machine's host
+    // name distinguishes equal loopback addresses.
     return other.getHttp().equals(self.getHttp())
         && (!other.getNamed() || other.getMachine().equals(self.getMachine()));
   }
@@ -147,7 +149,8 @@ record RosterChanges(BalancerRoster roster, BalancerRecord self, long nowMillis)
   }
 
   /**
-   * Reassigns a master name to the next candidate.
+   * Reassigns a master name to the next candidate. The assignment is marked as forced, which makes
+   * the former master close its connections.
    *
    * @throws RefusedChange if no other balancer can serve the name
    */

@@ -21,6 +21,10 @@ final class BalancerFindings {
         .toList();
   }
 
+  /**
+   * Builds a warning that names no groups and suggests no shell commands. Braces in a phrase
+   * enclose its singular and plural forms.
+   */
   private static Finding finding(BalancerSummary balancer, boolean anyRunning) {
     return new Finding(
         Severity.WARN,

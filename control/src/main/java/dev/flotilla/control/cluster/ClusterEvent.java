@@ -6,8 +6,9 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An entry in the cluster's event timeline, either reported by a node or derived by comparing two
- * status polls.
+ * An entry in the cluster's event timeline, reported by a node, derived by comparing two status
+ * polls, or caused by an operator through a balancer: a leadership transfer ({@code STEP_DOWN}) or
+ * an injected fault ({@code CHAOS}).
  *
  * @param atMillis the time on the observer's wall clock
  * @param group the group's name, or null if the event concerns a whole node
@@ -41,7 +42,7 @@ public record ClusterEvent(
     AVAILABLE,
     STEP_DOWN,
     CHAOS,
-    /** A group or a node is added or removed, or a weight changes. */
+    /** A group or a node is added or removed, or its placement weight changes. */
     TOPOLOGY,
     /** A caller began to delete a database, a prefix or a range. */
     MASS_DELETION;
@@ -112,6 +113,8 @@ public record ClusterEvent(
         switch (event.getKind()) {
           case EVENT_KIND_FAILED, EVENT_KIND_DISK_FULL -> Severity.BAD;
           case EVENT_KIND_REMOVED, EVENT_KIND_UNKNOWN_PEER -> Severity.WARN;
+          // The lost leader is the node that timed out, or 0 if there was none, as in a first
+          // election.
           case EVENT_KIND_CAMPAIGN -> event.getLostLeader() == 0 ? Severity.INFO : Severity.WARN;
           case EVENT_KIND_MASS_DELETION -> event.getWholeDatabase() ? Severity.WARN : Severity.INFO;
           default -> Severity.INFO;

@@ -85,7 +85,7 @@ public record ClusterView(
   /**
    * Returns a copy that includes the cluster state stored in the metadata group. Removed groups and
    * nodes are omitted even if a node still reports them, as are the availability events of a group
-   * that is still bootstrapping.
+   * that is still bootstrapping ({@code FOUNDING}).
    */
   public ClusterView withState(ClusterState state) {
     Predicate<Node> isRemoved =
@@ -185,7 +185,10 @@ public record ClusterView(
         : overview.groups().stream().filter(each -> each.id() == group.id()).findFirst();
   }
 
-  /** Returns whether the group is still bootstrapping, and so is not expected to have a leader. */
+  /**
+   * Returns whether the group is still bootstrapping ("founding" on the wire), and so is not
+   * expected to have a leader.
+   */
   public boolean isBootstrapping(Group group) {
     return desiredState(group).filter(desired -> desired.state().equals("founding")).isPresent();
   }

@@ -134,6 +134,7 @@ final class ClusterViewBuilder {
             .findFirst()
             .orElse(previous.cluster());
     List<ClusterEvent> events = events(groups, hasAcceptedWrites);
+    // The desired state, quotas, rejected commands and balancers are added to the view later.
     return new ClusterView(
         atMillis, cluster, groups, all, events, null, List.of(), List.of(), List.of());
   }
@@ -284,6 +285,7 @@ final class ClusterViewBuilder {
     }
     return switch (replica.getMembershipStatus()) {
       case MEMBERSHIP_STATUS_JOINING -> State.JOINING;
+      // The replica lost its data, so it is not the one that the group registered for this node.
       case MEMBERSHIP_STATUS_REPLACED -> State.REPLACED;
       case MEMBERSHIP_STATUS_REMOVED -> State.REMOVED;
       case MEMBERSHIP_STATUS_MEMBER, MEMBERSHIP_STATUS_UNSPECIFIED, UNRECOGNIZED ->
@@ -343,6 +345,7 @@ final class ClusterViewBuilder {
   /** Returns the event for a change in the group's write availability, if any. */
   private Optional<ClusterEvent> availabilityEvent(Group last, Group now) {
     if (last.hasQuorum() && !now.hasQuorum()) {
+      // Data requests do not depend on the metadata group.
       Severity severity = now.isMeta() ? Severity.WARN : Severity.BAD;
       return event(
           now, Kind.QUORUM_LOST, severity, " takes no writes: " + now.describeReachableVoters());

@@ -53,7 +53,10 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
 
   private static final long RECENT_FAILURE_MILLIS = 5_000;
   private static final int MAX_LISTED_NAMES = 4;
+
+  /** A text fragment. Braces in a phrase enclose its singular and plural forms. */
   private static final Phrase ITS_LEADER = Phrase.of("{its|their} leader ");
+
   private static final String FREE_SPACE_REMEDY = "free space outside the node's folder";
 
   public Diagnosis {
@@ -101,6 +104,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
       unavailable.forEach(this::examine);
       view.nodes().forEach(this::examine);
       view.groups().stream().filter(Group::acceptsWrites).forEach(this::examineMembers);
+      // The overview is the cluster's desired state and the progress towards it.
       Overview overview = view.overview();
       if (overview != null) {
         overview.progress().moves().forEach(this::examine);
@@ -130,8 +134,8 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
     }
 
     /**
-     * Returns whether clients depend on the group. A group for sharded keys may own no slots yet,
-     * or none any more.
+     * Returns whether clients depend on the group. They do not depend on the metadata group, or on
+     * a group for sharded keys that owns no slots.
      */
     private boolean hasData(Group group) {
       boolean hasNoCommittedData =
@@ -267,6 +271,8 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
             Phrase.plain("the disk of ").then(ITS_LEADER).then(leader.node().name() + " is full");
         add(group, cause, FREE_SPACE_REMEDY, List.of(), Runbook.DISK_FULL);
       } else {
+        // Why the state machine cannot serve clients, or empty if the leader has applied nothing
+        // yet.
         String reason = leader.replica().getOutOfService();
         add(
             group,
@@ -521,7 +527,9 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
               node.answers() ? 0 : node.sinceMillis()));
     }
 
-    /** Merges findings with the same cause and remedy. */
+    /**
+     * Merges findings with the same cause and remedy. {@code ofSeveral} is their plural wording.
+     */
     private List<Finding> merged() {
       Map<List<Object>, Finding> merged = new LinkedHashMap<>();
       for (Finding finding : findings) {

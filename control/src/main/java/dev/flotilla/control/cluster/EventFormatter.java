@@ -28,7 +28,7 @@ final class EventFormatter {
 
   /**
    * Returns whether the event is one of the routine reads that every backup performs on every
-   * group.
+   * group. The audit log records such a read as a checkpoint, or with the result "began".
    */
   static boolean isBackupStep(NodeEvent event) {
     return event.getText().startsWith(CHECKPOINT) || event.getResult().equals("began");

@@ -33,6 +33,11 @@ import org.jspecify.annotations.Nullable;
 /** A gRPC client of the nodes' admin services, which connects to each node on first use. */
 public final class GrpcClusterAdmin implements ClusterAdmin, AutoCloseable {
   private final ChannelCache channels;
+
+  /**
+   * Describes this process to the nodes: its version, the newest feature level (cluster-wide format
+   * version) that it supports, and whether it is a balancer.
+   */
   private final Program caller;
 
   public GrpcClusterAdmin(Network network) {
@@ -58,6 +63,7 @@ public final class GrpcClusterAdmin implements ClusterAdmin, AutoCloseable {
   @Override
   public CompletableFuture<NodeAnswer> status(
       String address, StatusRequest request, Deadline deadline) {
+    // Nodes relay a balancer's persistently failing background tasks to the cluster's status.
     StatusRequest requestWithCaller =
         request.toBuilder()
             .setCaller(caller)

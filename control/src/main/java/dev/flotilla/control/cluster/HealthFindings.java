@@ -14,7 +14,8 @@ import java.util.Optional;
 
 /**
  * Finds gray failures (nodes that are running but slow or partly unreachable) for a {@link
- * Diagnosis}.
+ * Diagnosis}. A node is {@code slow} while its health score is low, and {@code degraded} once that
+ * has persisted. Phrases list their singular and plural forms as {@code {it|they}}.
  */
 final class HealthFindings {
   /**
@@ -33,8 +34,8 @@ final class HealthFindings {
   private static final Phrase DISK_REMEDY = Phrase.of("see what else uses the {disk|disks}");
 
   /**
-   * The prefixes of the reasons that {@link Scores} produces, with their plural forms. Reasons
-   * arrive as plain text, possibly from other releases.
+   * The prefixes of the texts that explain a low health score (see {@link Scores}), with their
+   * plural forms. The texts arrive as plain strings, possibly from other releases.
    */
   private static final List<Phrase> REASON_PREFIXES =
       List.of(
@@ -100,6 +101,7 @@ final class HealthFindings {
    */
   private static Optional<Finding> checkAbsoluteThresholds(Node node, boolean isWarm) {
     NodeStatus status = node.status();
+    // The paused share is the fraction of the node's timers that fired late.
     if (status.getHealth().getPausedShare() >= Scores.PAUSED_FLOOR) {
       Phrase cause = Phrase.plain("Flotilla is often paused there or gets no CPU");
       return Optional.of(finding(node, cause, CPU_REMEDY, Runbook.NODE_DEGRADED, 0))

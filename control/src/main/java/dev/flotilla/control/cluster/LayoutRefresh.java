@@ -124,6 +124,8 @@ public final class LayoutRefresh implements AutoCloseable {
     if (answer.getClusterId().equals(router.layout().clusterId())) {
       updateRouter(router, answer);
       listener.accept(answer);
+      // Slow down once every seed has been polled, or immediately if the feature level (the
+      // cluster-wide version) is that of release 0.2 or later.
       boolean allSeedsPolled = pollCount >= seeds.size();
       if (allSeedsPolled || router.layout().level() >= Levels.V0_2) {
         pauseNanos = MAX_PAUSE_NANOS;
@@ -131,7 +133,10 @@ public final class LayoutRefresh implements AutoCloseable {
     }
   }
 
-  /** Passes a possibly stale layout to a router, which keeps any newer information that it has. */
+  /**
+   * Passes a possibly stale layout to a router, which keeps any newer information that it has. A
+   * layout is newer if it has a higher epoch (slot table version) or feature level.
+   */
   public static void updateRouter(Router router, ClusterLayout layout) {
     Layout known = router.layout();
     if (layout.getEpoch() > known.slots().epoch() || layout.getLevel().getLevel() > known.level()) {

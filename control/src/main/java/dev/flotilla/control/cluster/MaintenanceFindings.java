@@ -21,7 +21,8 @@ import java.util.function.Function;
 /**
  * Finds the problems in a {@link Diagnosis} that do not affect clients yet: groups without fault
  * tolerance, group clocks that are ahead of the wall clock, overdue backups and failing background
- * tasks.
+ * tasks. A group's clock is the replicated time by which its keys expire. Phrases list their
+ * singular and plural forms as {@code {it|they}}.
  */
 final class MaintenanceFindings {
   /**
@@ -94,6 +95,7 @@ final class MaintenanceFindings {
     }
     examineFailureDomains(
         faultTolerant, "on the machine ", "machines", node -> host(node.address()));
+    // Zones that are configured as sites (data centres) are checked by SiteFindings instead.
     if (view.sites().isEmpty()) {
       examineFailureDomains(faultTolerant, "in the zone ", "zones", this::zoneOf);
     }
@@ -225,12 +227,13 @@ final class MaintenanceFindings {
     }
   }
 
+  /** Reports the overdue backups and failing tasks of a target (backup storage location). */
   private void examine(BackupTargetStatus target) {
     String name = target.getName();
     examineTasks("the service for " + name, target.getFailingTasksList());
     if (target.getLate()) {
-      // No command is suggested. The only candidate retires the backup location, which would merely
-      // silence the warning.
+      // No command is suggested. The only candidate, flotilla backup retire, makes the cluster
+      // forget the target, which would merely silence the warning.
       add(
           "the target " + name,
           target.hasRestorableAgeMillis()

@@ -18,6 +18,7 @@ final class SiteFindings {
   static List<Finding> of(ClusterView view) {
     List<Finding> findings = new ArrayList<>();
     for (Site site : view.sites()) {
+      // majorityOf() names the groups that have a majority of their voters in this site.
       if (!site.majorityOf().isEmpty()) {
         findings.add(
             new Finding(
@@ -33,6 +34,8 @@ final class SiteFindings {
                 Runbook.SITE_HOLDS_MAJORITY,
                 0));
       }
+      // The planner (automatic replica placement) uses only the zones listed in the "sites"
+      // setting.
       if (!site.listed()) {
         boolean hasName = !site.name().isEmpty();
         findings.add(

@@ -169,6 +169,7 @@ public final class ClusterDriver implements AutoCloseable {
    */
   private StateChange withFileSettings(ClusterState baseState) {
     Placement stored = baseState.placement().toBuilder().setHasFileSettings(true).build();
+    // The "sites" setting, which lists the data centres, requires release 0.5.
     PlacementSettings fileSettings =
         baseState.level() < Levels.V0_5
             ? placement.initialSettings().with("sites", "")

@@ -55,6 +55,7 @@ final class GroupLifecycle {
                         .clearLeaderMove()
                         .build())
                 .delete(StateKeys.GROUPS + id);
+        // Keep the group's evictions and rejected writes in the storage quotas' totals.
         quotas.retireCounters(state, id, removal);
         changes.add(removal);
       }

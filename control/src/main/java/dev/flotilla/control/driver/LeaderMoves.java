@@ -24,6 +24,10 @@ final class LeaderMoves {
   /** The transfers in progress, by group id. */
   private final SortedMap<Integer, PendingTransfer> pending = new TreeMap<>();
 
+  /**
+   * Records each transfer that has completed or timed out in {@code round}, which collects the
+   * metadata writes of one control loop iteration.
+   */
   void advance(ClusterState state, NodeReports reports, long nowNanos, PlacementRound round) {
     for (GroupSpec spec : state.specs().values()) {
       if (!spec.hasLeaderMove()) {

@@ -255,6 +255,7 @@ public final class NodeAgent implements AutoCloseable {
         continue;
       }
       retryLater();
+      // A settled membership is committed and is not a joint configuration.
       if (replica.getMembershipSettled() && ++groups <= MAX_GROUPS_PER_WRITE) {
         change.put(stored.toBuilder().setMembers(members).build());
       }

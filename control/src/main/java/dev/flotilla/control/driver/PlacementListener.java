@@ -6,7 +6,8 @@ import dev.flotilla.control.state.ClusterState;
 
 /**
  * Observes the replica and leader placement performed by the driver (the control loop on the
- * metadata group's leader). Methods are called on the driver's thread and must not block.
+ * metadata group's leader). A plan consists of steps, such as a replica move or a leadership
+ * transfer. Methods are called on the driver's thread and must not block.
  */
 public interface PlacementListener {
   PlacementListener NONE = new PlacementListener() {};

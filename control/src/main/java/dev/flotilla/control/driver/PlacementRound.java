@@ -32,8 +32,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Builds the single placement write of one round of the driver (the control loop on the metadata
  * group's leader). The write records the steps that start and end, such as replica moves and
- * leadership transfers, and the timestamps that cooldowns are measured from. It commits only if no
- * step or setting has changed concurrently, so the safety limits hold even with two drivers.
+ * leadership transfers, and the timestamps from which the cooldowns between steps are measured. It
+ * commits only if no step or setting has changed concurrently, so the limits on concurrent steps
+ * hold even with two drivers.
  */
 final class PlacementRound {
   /**
@@ -55,6 +56,8 @@ final class PlacementRound {
     this.state = state;
     this.reports = reports;
     this.nowMillis = Math.max(1, nowMillis);
+    // A step's cause (its rule and reason) and the timestamps require the feature level
+    // (cluster-wide version) of release 0.3.
     this.recordsCauses = state.level() >= Levels.V0_3;
     this.change =
         new StateChange(state)
@@ -130,8 +133,9 @@ final class PlacementRound {
   }
 
   /**
-   * Changes the group's number of points on the consistent-hash ring. The step completes with this
-   * write, and slots are then migrated to match the ring.
+   * Changes the group's share of the slots, which is its number of points (virtual nodes) on the
+   * consistent-hash ring. The step completes with this write, and slots are then migrated to match
+   * the ring.
    */
   private void changeShare(GroupSpec.Builder spec, PlanStep step) {
     long totalBytes =
@@ -164,6 +168,7 @@ final class PlacementRound {
       }
       boolean changed =
           !stored.hasReplicaMove() && group.getMembers().getIndex() != stored.getMembersIndex();
+      // A group is uneven if its data size per unit of weight is far from the mean.
       boolean uneven = plan.uneven().contains(group.getId());
       boolean balanceChanged = uneven != (stored.getUnevenSinceMillis() != 0);
       GroupSpec.Builder spec = changed || balanceChanged ? edit(group.getId()) : null;

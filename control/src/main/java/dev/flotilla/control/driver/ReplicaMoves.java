@@ -55,8 +55,9 @@ final class ReplicaMoves {
   }
 
   /**
-   * Requests the outstanding membership changes from the leaders, and ends the moves that have
-   * completed or been abandoned.
+   * Requests the outstanding membership changes from the leaders. Moves that have completed or been
+   * abandoned are recorded in {@code round}, which collects the metadata writes of one control loop
+   * iteration.
    */
   void advance(ClusterState state, NodeReports reports, long nowNanos, PlacementRound round) {
     for (GroupSpec spec : state.specs().values()) {
@@ -85,6 +86,7 @@ final class ReplicaMoves {
     int from = spec.getReplicaMove().getFrom();
     int to = spec.getReplicaMove().getTo();
     ReplicaStatus leader = reports.leaderOf(group).orElse(null);
+    // A settled membership is committed and is not a joint configuration.
     if (leader == null || !leader.getMembershipSettled()) {
       return false;
     }

@@ -114,7 +114,8 @@ public record ReplicaPlan(List<Open> open, List<Delete> delete) {
 
   private static boolean isRemovalCommitted(@Nullable GroupLayout group, ReplicaStatus replica) {
     // A membership at index 0 comes from the configuration file. No leader has committed it, and
-    // the migration from storage format 1 may have bootstrapped the group on other nodes.
+    // the conversion of data from the oldest on-disk format may have bootstrapped the group on
+    // other nodes.
     return group != null
         && (group.getMembers().getIndex() > 0 || replica.getMembersCount() == 0)
         && !isOlder(group.getMembers(), replica.getMembershipTerm(), replica.getMembershipIndex());

@@ -93,8 +93,9 @@ public final class BalancerHeartbeats {
   }
 
   /**
-   * Returns the addresses to send heartbeats to, by node id. The map is empty below feature level
-   * (cluster-wide version) 4, where a node may run a release without heartbeat support.
+   * Returns the addresses to send heartbeats to, by node id, from the layout (the cluster's groups
+   * and their members). The map is empty below the feature level (cluster-wide version) of release
+   * 0.3, because older nodes do not support heartbeats.
    */
   private static Map<Integer, String> targets(Layout layout) {
     Map<Integer, String> targets = new TreeMap<>();

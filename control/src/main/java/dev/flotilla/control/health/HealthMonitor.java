@@ -149,6 +149,10 @@ public final class HealthMonitor {
     }
   }
 
+  /**
+   * Returns the node's mark without the time at which the node became reachable again, whose
+   * changes are not logged.
+   */
   private static HealthMark comparableMark(ClusterState state, int node) {
     HealthMark mark = state.health().getOrDefault(node, HealthMark.getDefaultInstance());
     return mark.toBuilder().clearBackSinceMillis().build();

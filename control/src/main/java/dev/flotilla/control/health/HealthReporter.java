@@ -153,8 +153,8 @@ public final class HealthReporter {
   }
 
   /**
-   * Selects the nodes to send heartbeats to. There are none below feature level (cluster-wide
-   * version) 4, where a node may run a release without heartbeat support.
+   * Selects the nodes to send heartbeats to. There are none below the feature level (cluster-wide
+   * version) of release 0.3, because older nodes do not support heartbeats.
    */
   private void findNeighbours(ClusterState known) {
     if (known.revision() != neighboursRevision && known.level() >= Levels.V0_3) {

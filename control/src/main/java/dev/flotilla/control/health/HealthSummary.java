@@ -18,6 +18,7 @@ public record HealthSummary(
     int score, String state, String symptom, String reason, long sinceMillis) {
 
   public static HealthSummary of(NodeHealth health) {
+    // The mark is the node's health record in the metadata group.
     HealthMark mark = health.mark();
     return new HealthSummary(
         health.score().value(),

@@ -132,7 +132,10 @@ final class HealthTracker {
         : Liveness.LIVENESS_SUSPECT;
   }
 
-  /** Returns the change that brings the stored health marks up to date, which may be empty. */
+  /**
+   * Returns the change that brings the stored health marks up to date, which may be empty. Marks
+   * are stored from the feature level (cluster-wide version) of release 0.3 on.
+   */
   StateChange markUpdates(ClusterState state, long wallMillis, HealthSettings settings) {
     StateChange change = new StateChange(state);
     if (state.level() < Levels.V0_3) {
@@ -178,8 +181,9 @@ final class HealthTracker {
   }
 
   /**
-   * Marks a node as alive, and records when it became reachable again. The time is stored in the
-   * metadata group because the driver often moves to another node when a data centre comes back.
+   * Marks a node as alive. The time at which it became reachable again is kept for the period
+   * {@code rejoinRetention}. The time is stored in the metadata group because the driver often
+   * moves to another node when a data centre comes back.
    */
   private static void markAlive(HealthMark.Builder mark, long wallMillis, HealthSettings settings) {
     if (mark.getSilentSinceMillis() != 0) {
@@ -223,8 +227,9 @@ final class HealthTracker {
   }
 
   /**
-   * Returns the node's priority for being degraded, where lower is more urgent. A node that is
-   * merely waiting out its recovery period comes last.
+   * Returns the node's priority for being degraded, where lower is more urgent. A node that no
+   * balancer can reach comes first, and a node that is merely waiting out its recovery period comes
+   * last.
    */
   private int urgency(int node, HealthSettings settings) {
     Score score = scores.of(node);

@@ -28,8 +28,9 @@ public record HealthView(SortedMap<Integer, NodeHealth> nodes) {
   }
 
   /**
-   * Computes a view from a single poll and the health records in the cluster state. This method
-   * serves processes that do not run the failure detector themselves.
+   * Computes a view from a single status poll and the health marks (the stored records of suspect,
+   * dead and degraded nodes). This method serves processes that do not run the failure detector
+   * themselves.
    */
   public static HealthView fromPoll(ClusterState state, NodeReports reports) {
     return fromPoll(state.addresses().keySet(), state.health(), reports);

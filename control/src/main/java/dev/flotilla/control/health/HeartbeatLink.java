@@ -77,8 +77,8 @@ final class HeartbeatLink {
   }
 
   /**
-   * Returns how long to wait before reconnecting: one interval if the heartbeat failed, or half a
-   * window if it is still pending.
+   * Returns how long to wait before reconnecting: one heartbeat interval if the heartbeat failed,
+   * or half the statistics window if it is still pending.
    */
   private long reconnectDelayNanos(CompletableFuture<Answer> answer) {
     return answer.isDone() ? settings.intervalNanos() : settings.window().toNanos() / 2;

@@ -17,7 +17,11 @@ final class NodeHistory {
   private long unreachableNanos;
   private long unhealthyNanos;
   private long healthyNanos;
+
+  /** How long the node has been running but unreachable for all balancers. */
   private long noBalancerNanos;
+
+  /** The remaining grace period in which balancers may reconnect after the node was suspect. */
   private long reconnectingNanos;
 
   NodeHistory(long nowNanos, HealthSettings settings) {

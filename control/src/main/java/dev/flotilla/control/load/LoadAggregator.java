@@ -40,7 +40,9 @@ public final class LoadAggregator {
   /**
    * A balancer's latest post.
    *
-   * @param post the post, without its slow log entries
+   * @param post the post, without its slow log entries. Its {@code latest} summary covers the last
+   *     second, and its {@code window} summary the last ten
+   * @param newestSlowId the id up to which the balancer's slow log entries have all been received
    */
   private record ReceivedPost(LoadPost post, long atNanos, long newestSlowId) {}
 
@@ -62,11 +64,14 @@ public final class LoadAggregator {
 
   public synchronized LoadPostReply post(LoadPost post) {
     ReceivedPost before = posts.remove(post.getBalancer());
+    // The incarnation is a random id of one run of the balancer.
     boolean sameProcess = before != null && before.post.getIncarnation() == post.getIncarnation();
     long newestSlowId = before != null && sameProcess ? before.newestSlowId : 0;
+    // Each reset of the slow log starts a new generation. Entries of earlier generations are
+    // dropped.
     boolean isCurrent = slowLog.applySettings(post.getSettings());
-    // The entries follow the stored ones without a gap, unless this node has restarted since its
-    // last reply.
+    // The post carries the slow log entries after the id slowAfter. They follow the stored ones
+    // without a gap, unless this node has restarted since its last reply.
     boolean isContiguous = post.getSlowAfter() <= newestSlowId;
     for (SlowEntry entry : post.getSlowList()) {
       if (isCurrent) {
@@ -76,6 +81,7 @@ public final class LoadAggregator {
     }
     post.getRefusalsList().forEach(refusals::add);
     LoadOfBalancers others = sumOtherBalancers(post.getBalancer(), LoadPost::getLatest).build();
+    // A balancer that is shutting down is forgotten, so that it is not reported as missing.
     if (!post.getLeaving()) {
       if (posts.size() == MAX_BALANCERS) {
         posts.pollFirstEntry();

@@ -71,7 +71,10 @@ public final class LoadTable {
     }
   }
 
-  /** The counters of one subject, as defined by {@link LoadRow}. */
+  /**
+   * The counters of one subject. Failed calls ended in a server-side error, and rejected calls in a
+   * client error.
+   */
   public static final class Sums {
     public double calls;
     public double writes;

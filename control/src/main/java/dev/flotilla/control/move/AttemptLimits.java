@@ -6,7 +6,8 @@ import java.util.concurrent.TimeUnit;
  * The limits for a group's next attempt to migrate slots away, adapted to the outcomes of its
  * previous attempts.
  *
- * @param freezeNanos how long requests for the slots may be blocked during the handover
+ * @param freezeNanos the maximum duration of the freeze, which blocks requests for the slots while
+ *     they are handed over to the new group
  * @param throttled whether copying is throttled while the groups are serving clients
  */
 record AttemptLimits(int maxSlots, long freezeNanos, boolean throttled) {

@@ -201,6 +201,8 @@ final class CopyPhase {
   private CompletableFuture<?> freeze(CompletableFuture<?> imported, long workNanos) {
     long limitNanos = workNanos + SEAL_ROUND_TRIPS * steps.distanceNanos();
     return imported
+        // Check that the metadata group is up, and that no other driver (coordinator of moves) has
+        // committed or aborted the move.
         .thenCompose(_ -> context.records().confirmUndecided(move))
         .thenCompose(undecided -> {
           if (!undecided || sealed.isDone()) {

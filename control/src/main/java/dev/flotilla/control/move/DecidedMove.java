@@ -71,6 +71,9 @@ final class DecidedMove {
           sendUntilApplied(target, newCommand().setAbort(Abort.newBuilder().setIncoming(true)))
               .thenCompose(_ -> trim(target)));
     }
+    // Activate makes the target serve the slots, and Release makes the source give them up, as of
+    // the new epoch (slot table version). The source then checks its data against the digest of the
+    // copied records, unless that digest was lost with the metadata group's data.
     Activate.Builder activate = Activate.newBuilder().setEpoch(move.getEpoch()).setSource(source);
     return CompletableFuture.allOf(
             sendUntilApplied(target, newCommand().setActivate(activate)).thenRun(onSlotsAvailable),

@@ -60,8 +60,8 @@ final class GroupSteps {
   }
 
   /**
-   * Reads the sizes and the digest of the slots, starting at a cursor. With no slots, the query
-   * serves as a ping.
+   * Sends a {@code Survey} query, which reads the sizes and the digest of the slots, starting at a
+   * cursor. With no slots, the query serves as a ping.
    */
   CompletableFuture<MoveResult> survey(
       int group, long moveId, List<Integer> slots, ByteString from) {
@@ -96,6 +96,7 @@ final class GroupSteps {
       return result;
     }
     String reason = name(group) + " refused: " + result.getMessage();
+    // OVERRUN means that too many keys changed after they had been copied.
     throw result.getStatus() == MoveStatus.MOVE_STATUS_OVERRUN
         ? MoveFailure.tooBusy(reason)
         : new MoveFailure(reason);

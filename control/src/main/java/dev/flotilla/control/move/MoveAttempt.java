@@ -34,6 +34,8 @@ final class MoveAttempt {
   private Move move;
   private AttemptLimits limits;
   private boolean activated;
+
+  /** How long the slots were frozen, which blocks their requests for the handover. */
   private long pauseNanos;
 
   /** The start time, or empty if another driver started the move. */
@@ -86,6 +88,8 @@ final class MoveAttempt {
     move = begun;
     CopyPhase copy = new CopyPhase(context, begun, limits, slotsAvailable);
     var _ = slotsAvailable.thenRun(() -> copy.frozenAtNanos().ifPresent(this::recordPause));
+    // A finished copy yields the seal: the digest of the data, and the source's log index at the
+    // freeze.
     return copy.run()
         .thenCompose(seal -> {
           limits = limits.afterSuccess(context.settings());

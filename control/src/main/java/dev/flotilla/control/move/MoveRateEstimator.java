@@ -83,6 +83,7 @@ final class MoveRateEstimator {
     samples.addFirst(first);
   }
 
+  /** Returns the recent migration rate, or empty if the samples span too little time. */
   Optional<Pace> estimate() {
     long nanos = samples.isEmpty() ? 0 : samples.getLast().nanos() - samples.getFirst().nanos();
     return nanos < MIN_SPAN_NANOS

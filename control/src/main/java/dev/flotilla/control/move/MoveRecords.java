@@ -57,7 +57,9 @@ final class MoveRecords {
     }
   }
 
-  /** Returns the group's outgoing move, with its id filled in. */
+  /**
+   * Returns the group's outgoing move, with its id (the revision at which copying began) filled in.
+   */
   Optional<Move> outgoingMove(int source) {
     return Optional.ofNullable(state().moves().get(source))
         .map(move ->
@@ -105,7 +107,7 @@ final class MoveRecords {
         .thenApply(revision -> revision.map(id -> copying.toBuilder().setId(id).build()));
   }
 
-  /** Records why a move could not begin. */
+  /** Records why a move could not begin, and leaves it {@code WAITING} for its next attempt. */
   CompletableFuture<?> postpone(Move move) {
     return write((_, change) -> {
       if (canStart(move)) {
@@ -157,6 +159,11 @@ final class MoveRecords {
         });
   }
 
+  /**
+   * Returns the slot table of the next epoch (table version), in which the target owns the slots.
+   * The table also records the epoch of each group's last move, and {@code frozenIndex}, the log
+   * index at which the source stopped serving the slots.
+   */
   private static ClusterLayout tableAfterMove(ClusterState state, Move move, long frozenIndex) {
     long epoch = state.table().getEpoch() + 1;
     ClusterLayout.Builder table = state.table().toBuilder().setEpoch(epoch);

@@ -59,7 +59,13 @@ public final class Mover {
   private List<RingGroup> cachedRingGroups = List.of();
 
   private @Nullable SlotTable ring;
+
+  /**
+   * The first revision of the cluster state that this mover saw. A move's id is the revision at
+   * which it began, so moves up to this id were started by a previous leader.
+   */
   private long firstRevision;
+
   private boolean scheduled;
 
   public Mover(
@@ -69,6 +75,7 @@ public final class Mover {
     Timers timers = new Timers(environment);
     Throttle throttle = new Throttle(options.settings(), timers, options.listener());
     records = new MoveRecords(store, timers);
+    // The freeze permit lets only one move at a time block requests for its slots.
     context =
         new MoveContext(
             options.settings(),
@@ -148,6 +155,10 @@ public final class Mover {
     return ring;
   }
 
+  /**
+   * Resumes a recorded move that this mover is not running. If the move is only waiting for a retry
+   * and is no longer needed, its record is deleted.
+   */
   private void takeOver(Move move, MisplacedSlots misplaced) {
     int source = move.getSource();
     if (move.getPhase() != MovePhase.MOVE_PHASE_WAITING) {

@@ -9,9 +9,10 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Throttles moves (slot migrations) while their groups are serving clients, by keeping all moves
- * within one {@link BackgroundBudget}. The replicas do the actual work, so the cost of a move's
- * step is estimated from its response time.
+ * Throttles moves (slot migrations) while their groups are serving clients. All moves share one
+ * {@link BackgroundBudget}, a duty cycle whose share of the time falls to a floor as the request
+ * rate grows. The replicas do the actual work, so the cost of a move's step (one command or query)
+ * is estimated from its response time.
  */
 final class Throttle {
   /**

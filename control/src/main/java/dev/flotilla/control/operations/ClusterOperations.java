@@ -65,6 +65,7 @@ public final class ClusterOperations {
     return changeGroups(options, changes -> changes.remove(name, deleteData));
   }
 
+  /** Sets the group's weight, which determines its share of the slots. */
   public CompletableFuture<ChangeResult> setWeight(String name, int weight, ChangeOptions options) {
     return changeGroups(options, changes -> changes.setWeight(name, weight));
   }
@@ -93,6 +94,7 @@ public final class ClusterOperations {
         .read()
         .thenApply(ClusterOperations::requireLevel)
         .thenCompose(
+            // Nothing was changed, so the result is empty.
             state -> report(state, new ChangeResult("", false, false, 0, 0, 0, List.of())));
   }
 
@@ -110,6 +112,9 @@ public final class ClusterOperations {
     return changePlacement(dryRun, changes -> changes.set(settings));
   }
 
+  /**
+   * Pins or unpins a group. The replicas of a pinned group move only off dead or draining nodes.
+   */
   public CompletableFuture<PlacementReport> pinGroup(String name, boolean pinned, boolean dryRun) {
     return changePlacement(dryRun, changes -> changes.pin(name, pinned));
   }
@@ -191,6 +196,7 @@ public final class ClusterOperations {
             false,
             state ->
                 CompletableFuture.completedFuture(
+                    // A registration has no summary, and migrates no slots, bytes or replicas.
                     new PreparedChange(new NodeChanges(state).register(node), "", 0, 0, List.of())))
         .thenAccept(_ -> {});
   }

@@ -81,6 +81,7 @@ final class GroupChanges {
     List<NodeSpec> nodes =
         request.nodes().isEmpty() ? leastLoaded() : resolveNodes(request.nodes());
     change.requireUnchanged(StateKeys.PLACEMENT);
+    // No site (a zone that is a data centre) should hold a majority of the voters.
     SiteRule sites = new SiteRule(PlacementSettings.of(state.placement()).sites());
     List<String> zones = nodes.stream().map(NodeSpec::getZone).toList();
     Optional<String> majority = sites.majoritySite(zones);
@@ -96,6 +97,7 @@ final class GroupChanges {
             .setName(request.name())
             .setKind(kind)
             .setWeight(kind == GroupKind.GROUP_KIND_KV ? Math.max(1, request.weight()) : 0)
+            // Pinning keeps rebalancing from moving replicas off the nodes that the operator chose.
             .setPinned(!request.nodes().isEmpty() && state.level() >= Levels.V0_3)
             .setState(GroupState.GROUP_STATE_FOUNDING);
     Members.Builder members = Members.newBuilder();
@@ -149,6 +151,7 @@ final class GroupChanges {
     if (!draining) {
       return prepare(spec.getName() + " is there already.", List.of());
     }
+    // The share is automatic rebalancing's adjustment of the group's virtual nodes on the ring.
     change.put(
         spec.toBuilder()
             .setState(GroupState.GROUP_STATE_ACTIVE)
@@ -270,6 +273,10 @@ final class GroupChanges {
     });
   }
 
+  /**
+   * Enables slot migration, which locks out clients of release 0.1. The flag is stored with the
+   * feature level (the cluster-wide version).
+   */
   private void allowMoves() {
     if (state.movesAllowed()) {
       return;

@@ -41,6 +41,7 @@ final class LimitChanges {
               StateKeys.PENDING_VALUE_LIMIT,
               RaiseValueLimit.newBuilder().setMaxValueBytes((int) bytes).build());
     }
+    // The change migrates no slots, bytes or replicas.
     return new PreparedChange(
         change, "A value may have " + Sizes.format(bytes) + ".", 0, 0, List.of());
   }

@@ -16,8 +16,9 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Validates and prepares the changes that register, remove, pause or resume a node. This class
- * performs no I/O.
+ * Validates and prepares the changes that register, remove, pause or resume a node. Each {@link
+ * PreparedChange} has a summary, the numbers of slots and bytes to migrate, and the nodes that
+ * receive replicas. This class performs no I/O.
  */
 final class NodeChanges {
   private final ClusterState state;
@@ -68,6 +69,7 @@ final class NodeChanges {
     record
         .setAddress(node.getAddress())
         .setHttpAddress(node.getHttpAddress())
+        // The set is the pool of nodes within which replicas are moved.
         .setSet(node.getSet())
         .setIncarnation(node.getIncarnation());
     if (!node.getZone().isEmpty()) {
@@ -121,6 +123,8 @@ final class NodeChanges {
 
   private static RefusedChange noDestinationError(
       NodeSelector selector, String group, NodeSpec node, SortedSet<Integer> others) {
+    // A site conflict means that every candidate would give its data centre a majority of the
+    // voters.
     String reason =
         selector
             .explainSiteConflict(group, node.getId(), others)

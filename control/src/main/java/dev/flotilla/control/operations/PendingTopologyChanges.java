@@ -42,6 +42,7 @@ final class PendingTopologyChanges {
             .filter(node -> node.getState() == NodeState.NODE_STATE_DRAINING)
             .toList();
     if (!leaving.isEmpty()) {
+      // The replica placement plan says why a draining node's replicas cannot move yet.
       Plan plan = Planner.plan(state, reports, health, nowMillis);
       leaving.forEach(node -> steps.add(describeNodeRemoval(state, plan, node)));
     }

@@ -123,6 +123,7 @@ final class PlacementChanges {
   }
 
   private PreparedChange prepare(String summary) {
+    // The change itself migrates no slots, bytes or replicas.
     return new PreparedChange(change, summary, 0, 0, List.of());
   }
 }

@@ -60,7 +60,7 @@ public record PlacementReport(
       String waitsFor,
       long seconds) {}
 
-  /** Returns the report for a read-only request. */
+  /** Returns the report for a read-only request, whose change result is empty. */
   public static PlacementReport of(ClusterState state, NodeReports reports, long nowMillis) {
     return of(state, reports, nowMillis, new ChangeResult("", false, false, 0, 0, 0, List.of()));
   }

@@ -20,7 +20,9 @@ import java.util.regex.Pattern;
  * available.
  */
 final class QuotaChanges {
+  /** The prefix under which Redis keys are stored, followed by the database number. */
   private static final String REDIS = "redis/";
+
   private static final Pattern ENDS_IN_DATABASE_NUMBER = Pattern.compile(REDIS + "[0-9]+");
   private static final Pattern IN_DATABASE = Pattern.compile(REDIS + "[0-9]+/.*", Pattern.DOTALL);
 
@@ -54,8 +56,9 @@ final class QuotaChanges {
           "The cluster can still go back to 0.5, which would evict keys without a TTL too. Once all"
               + " processes are upgraded, run flotilla upgrade finalize.");
     }
-    // Replacing a quota keeps its counters, but drops any allowance (extra bytes granted when an
-    // upgrade changed how sizes are counted).
+    // Replacing a quota keeps its retired counters (those inherited from removed groups). Release
+    // 0.6 counts exact sizes, which include all Redis stream entries. Any extra bytes that were
+    // granted when the quota switched to exact sizes are dropped.
     Quota old = quotas.getOrDefault(quota.getPrefix(), Quota.getDefaultInstance());
     Quota stored =
         quota.toBuilder()
@@ -126,6 +129,7 @@ final class QuotaChanges {
     if (changes) {
       change.put(StateKeys.QUOTAS, QuotaList.newBuilder().addAllQuotas(quotas.values()).build());
     }
+    // The change migrates no slots, bytes or replicas.
     return new PreparedChange(change, summary, 0, 0, List.of());
   }
 }

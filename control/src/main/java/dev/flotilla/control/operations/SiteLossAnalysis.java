@@ -93,9 +93,11 @@ final class SiteLossAnalysis {
         });
     for (int group : state.groups().keySet()) {
       GroupSpec spec = state.specs().getOrDefault(group, GroupSpec.getDefaultInstance());
+      // Skip the groups that are still bootstrapping.
       if (spec.getState() != GroupState.GROUP_STATE_FOUNDING) {
         ReplicaStatus leader = leaders.getOrDefault(group, ReplicaStatus.getDefaultInstance());
-        // The leader learns of a membership change before the metadata group does.
+        // Prefer the leader's membership if it is settled (committed and not joint), because the
+        // leader learns of a change before the metadata group does.
         List<Integer> all =
             leader.getMembershipSettled()
                 ? leader.getVotersList()

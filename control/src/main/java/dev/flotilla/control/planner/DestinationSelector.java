@@ -6,9 +6,10 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Selects the destination node for a new or moving replica. The selection considers failure
- * domains, capacity limits, node sets (configured pools within which replicas move), and the rule
- * that no site (data centre) may hold a majority of a group's voters.
+ * Selects the destination node for a new or moving replica in a {@link Draft}, a model of the
+ * cluster in which planned moves count as done. The selection considers failure domains, capacity
+ * limits, node sets (configured pools within which replicas move), and the rule that no site (data
+ * centre) may hold a majority of a group's voters.
  */
 final class DestinationSelector {
   private final List<DraftNode> candidates;

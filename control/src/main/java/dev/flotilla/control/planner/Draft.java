@@ -23,16 +23,22 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The working model from which replica and leader placement is planned. A draft shows the cluster
- * as it will be once the running steps, and those planned so far, are done.
+ * The working model from which replica and leader placement is planned. Placement rules add steps
+ * (replica moves and leadership transfers), and the draft shows the cluster as it will be once the
+ * running steps, and those planned so far, are done.
  */
 final class Draft {
   /** The maximum number of steps that a rule plans ahead if it only optimizes the placement. */
   static final int MAX_STEPS_PER_RULE = 256;
 
   final ClusterState state;
+
+  /** The sites (data centres) in order of preference, and the limit on the voters in each. */
   final SiteRule sites;
+
+  /** Scores how much a group's voters share zones and machines. */
   final ColocationPenalty colocationPenalty;
+
   final List<PlanStep> running = new ArrayList<>();
   final List<PlanStep> steps = new ArrayList<>();
 
@@ -43,7 +49,10 @@ final class Draft {
 
   private final SortedMap<Integer, DraftNode> nodes = new TreeMap<>();
 
-  /** The number of running or starting replica moves that are urgent (repairs and drains). */
+  /**
+   * The number of running or starting replica moves that are urgent, because they leave a dead or
+   * draining node.
+   */
   int urgentMoves;
 
   int otherMoves;

@@ -10,8 +10,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A Raft group in a {@link Draft}, the model of the cluster from which replica and leader placement
- * is planned.
+ * A Raft group in a {@link Draft}, the model of the cluster from which placement steps (replica
+ * moves and leadership transfers) are planned. A step is already running, starts with this plan, or
+ * waits for a safety check to pass.
  */
 final class DraftGroup {
   final int id;

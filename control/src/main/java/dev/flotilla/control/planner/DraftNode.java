@@ -9,8 +9,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node in a {@link Draft}, the model of the cluster from which replica and leader placement is
- * planned.
+ * A node in a {@link Draft}, the model of the cluster from which placement steps (replica moves and
+ * leadership transfers) are planned. A step is already running, starts with this plan, or waits for
+ * a safety check to pass.
  */
 final class DraftNode {
   final int id;
@@ -73,8 +74,8 @@ final class DraftNode {
   }
 
   /**
-   * Returns whether the node is draining or removed. A removed node can still have replicas after
-   * {@code flotilla recover}.
+   * Returns whether the node is draining or removed. A removed node can still have replicas after a
+   * disaster recovery with {@code flotilla recover}.
    */
   boolean isLeaving() {
     return spec.getState() != NodeState.NODE_STATE_ACTIVE;

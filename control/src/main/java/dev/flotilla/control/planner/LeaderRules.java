@@ -15,9 +15,11 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * Plans leadership transfers: off degraded and paused nodes, into the preferred site (data centre),
- * and between the nodes of a site to balance their leader counts. Transfers are added to a {@link
- * Draft}, a model of the cluster in which planned steps count as done.
+ * Plans leadership transfers: off degraded (persistently slow) nodes and nodes paused for
+ * maintenance, into the preferred site (data centre), and between the nodes of a site to balance
+ * their leader counts. Transfers are added to a {@link Draft}, a model of the cluster in which
+ * planned steps count as done. Each {@code check} method returns why a transfer must wait, or empty
+ * if it may start.
  */
 final class LeaderRules {
   /**
@@ -67,8 +69,8 @@ final class LeaderRules {
             .filter(node -> SafetyLimits.canLead(group, node))
             .min(bestLeaderFirst(group));
     if (target.isPresent()) {
-      // A transfer to a more preferred site gets the weaker check. If it were blocked here, the
-      // PREFER rule could not plan it either.
+      // A transfer to a more preferred site may start even while many nodes are unreachable. If it
+      // were blocked here, moveToPreferredSite could not plan it either.
       Optional<String> blockReason =
           target.get().siteRank < from.siteRank
               ? limits.checkEnabled()
@@ -154,7 +156,10 @@ final class LeaderRules {
     balance(_ -> true, globalBlockReason);
   }
 
-  /** Leaves out the metadata group, which has few writes, and whose leader runs the planner. */
+  /**
+   * Returns the sets of groups that have the same voters. The metadata group is left out, because
+   * it has few writes and its leader runs the control loop.
+   */
   private List<List<DraftGroup>> groupsWithSameVoters() {
     Map<List<Integer>, List<DraftGroup>> byVoters = new LinkedHashMap<>();
     for (DraftGroup group : draft.groups) {
@@ -195,7 +200,8 @@ final class LeaderRules {
         Hop hop = new Hop(group, from, to);
         Optional<String> delay = checkHop(hop);
         if (isPossible(hop) && delay.isPresent()) {
-          // A transfer that counted as done would delay the transfers of all other groups.
+          // Do not count the transfer as done, because the transfers of all other groups would then
+          // wait for it.
           draft.addBlocked(PlacementRule.LEADERS, group, from, reason, delay.get());
         } else if (isPossible(hop)) {
           colocationTransfers++;

@@ -18,7 +18,9 @@ public final class NodeSelector {
   /** The disk space that must remain free after a replica is placed. */
   public static final long DISK_MARGIN_BYTES = SafetyLimits.DISK_MARGIN_BYTES;
 
+  /** A model of the cluster that includes the replicas selected so far. */
   private final Draft draft;
+
   private final DestinationSelector targets;
 
   public NodeSelector(ClusterState state, NodeReports reports) {

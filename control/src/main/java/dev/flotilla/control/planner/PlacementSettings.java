@@ -201,7 +201,10 @@ public final class PlacementSettings {
     return Booleans.parse(value(Key.PAUSED));
   }
 
-  /** Returns the health settings with the delays that are configured here. */
+  /**
+   * Returns the health settings with the delays that are configured here. With multiple data
+   * centres, the time at which a node became reachable again is retained for {@link #minUptime}.
+   */
   public HealthSettings applyTo(HealthSettings health) {
     return health
         .withDelays(duration(Key.DEGRADED_AFTER), duration(Key.RECOVERED_AFTER), deadAfter())
@@ -220,14 +223,20 @@ public final class PlacementSettings {
     return text.isEmpty() ? List.of() : Stream.of(text.split(",", -1)).map(String::strip).toList();
   }
 
+  /** Returns how long a node must be unreachable before its replicas are replaced. */
   Duration deadAfter() {
     return duration(Key.DEAD_AFTER);
   }
 
+  /**
+   * Returns how long rebalancing leaves a group alone after its members changed or its leadership
+   * was transferred.
+   */
   Duration cooldown() {
     return duration(Key.COOLDOWN);
   }
 
+  /** Returns how long a node must have been up before rebalancing assigns anything to it. */
   Duration minUptime() {
     return duration(Key.MIN_UPTIME);
   }
@@ -240,6 +249,7 @@ public final class PlacementSettings {
     return duration(Key.TARGET_TIMEOUT);
   }
 
+  /** Returns the maximum number of concurrent replica moves that are not urgent. */
   int maxMoves() {
     return Integer.parseInt(value(Key.MAX_MOVES));
   }
@@ -271,10 +281,12 @@ public final class PlacementSettings {
     return Integer.parseInt(value(Key.BACKGROUND_PERCENT));
   }
 
+  /** Returns whether groups with the same voters should have their leaders on the same node. */
   boolean colocatesLeaders() {
     return Booleans.parse(value(Key.COLOCATE_LEADERS));
   }
 
+  /** Returns how far a group's data size must be from its fair share before it is rebalanced. */
   long minUnevenBytes() {
     return Sizes.parse(value(Key.MIN_UNEVEN_BYTES));
   }

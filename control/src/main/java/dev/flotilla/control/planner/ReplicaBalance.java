@@ -9,7 +9,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Balances the number of replicas per node, by adding moves to a {@link Draft} (a model of the
  * cluster in which planned steps count as done). Each move goes from the fullest node that can give
- * up a replica to the emptiest node that can accept it, so a replica rarely moves twice.
+ * up a replica to the emptiest node that can accept it, so a replica rarely moves twice. Each
+ * {@code check} method of {@link SafetyLimits} returns why a move must wait, or empty if it may
+ * start.
  */
 final class ReplicaBalance {
   private final Draft draft;
@@ -84,6 +86,11 @@ final class ReplicaBalance {
     return false;
   }
 
+  /**
+   * Returns whether the move is allowed. An operator must not have pinned the group to its nodes,
+   * and the move must neither concentrate the voters in fewer zones or machines nor give one site
+   * (data centre) a majority.
+   */
   private boolean mayMove(DraftGroup group, DraftNode from, DraftNode to) {
     return group.isActive()
         && !group.spec.getPinned()

@@ -13,7 +13,8 @@ import java.util.Optional;
 /**
  * The safety checks that can delay a placement step, such as a replica move or a leadership
  * transfer. Each {@code check} method returns the reason why the step must wait, or empty if it may
- * start. Some checks apply only if the cluster is configured with sites (data centres in order of
+ * start. The checks read a {@link Draft}, a model of the cluster in which planned steps count as
+ * done. Some apply only if the cluster is configured with sites (data centres in order of
  * preference).
  */
 final class SafetyLimits {
@@ -123,8 +124,8 @@ final class SafetyLimits {
   }
 
   /**
-   * Gives repairs and drains priority. Otherwise rebalancing could keep a new node busy while a
-   * drain needs it.
+   * Gives priority to repairs and drains, which move replicas off dead nodes and nodes being
+   * removed. Otherwise rebalancing could keep a new node busy while a drain needs it.
    */
   Optional<String> checkNoUrgentMoves() {
     return draft.urgentMoves > 0 ? blocked("repairs and drains go first") : ALLOWED;

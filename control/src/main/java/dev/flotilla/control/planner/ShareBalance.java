@@ -53,7 +53,8 @@ final class ShareBalance {
       return unbalanced;
     }
     if (ring.stream().anyMatch(group -> group.leaderStatus == null)) {
-      // Some sizes are unknown. Keep the previous result, so that the cooldown does not restart.
+      // Some sizes are unknown. Keep the previous result, because an imbalance must persist without
+      // interruption before it is corrected.
       ring.stream()
           .filter(group -> group.spec.getUnevenSinceMillis() != 0)
           .forEach(group -> unbalanced.add(group.id));
@@ -83,6 +84,10 @@ final class ShareBalance {
     return group.bytes - fairBytes(group);
   }
 
+  /**
+   * Returns the group's current points. A {@link Share} records the result of the last adjustment,
+   * if there was one.
+   */
   private static int points(DraftGroup group) {
     return group.spec.hasShare() ? group.spec.getShare().getPoints() : defaultPoints(group);
   }

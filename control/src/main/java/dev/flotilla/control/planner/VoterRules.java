@@ -27,6 +27,7 @@ final class VoterRules {
   }
 
   private static List<DraftNode> members(DraftGroup group, Predicate<DraftNode> filter) {
+    // A group that is still bootstrapping is left alone.
     if (group.spec.getState() == GroupState.GROUP_STATE_FOUNDING) {
       return List.of();
     }
@@ -209,6 +210,7 @@ final class VoterRules {
     DraftNode to = best.get().to;
     String reason =
         ColocationPenalty.describeViolation(group.name, from, to, before, best.get().penalty);
+    // A pinned group stays on the nodes that an operator chose.
     Optional<String> blocked =
         SafetyLimits.checkNotPinned(group).or(() -> limits.checkCapacity(to, group.bytes));
     if (blocked.isPresent()) {

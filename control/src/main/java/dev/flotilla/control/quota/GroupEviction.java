@@ -18,9 +18,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Evicts keys from one group until it meets its goal (the number of bytes to keep) for each quota.
- * One batch runs at a time, and the quotas are served round-robin. All methods and callbacks run on
- * the serial executor of the {@link QuotaEnforcer}.
+ * Evicts keys from one group until it meets its goal (the number of bytes to keep) for each quota
+ * (a limit on the bytes under a key prefix). One batch runs at a time, and the quotas are served
+ * round-robin. All methods and callbacks run on the serial executor of the {@link QuotaEnforcer}.
  */
 final class GroupEviction {
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(2);

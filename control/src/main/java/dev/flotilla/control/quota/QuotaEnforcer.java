@@ -102,8 +102,8 @@ public final class QuotaEnforcer {
   }
 
   /**
-   * Adds a drained group's counters to the change that removes the group, so that the totals of
-   * evicted keys and refused writes do not fall.
+   * Adds a drained group's counters to the quotas' retired counters, in the change that removes the
+   * group, so that the totals of evicted keys and refused writes do not fall.
    */
   public void retireCounters(ClusterState baseState, int group, StateChange removal) {
     QuotaList.Builder next = QuotaList.newBuilder();
@@ -187,13 +187,15 @@ public final class QuotaEnforcer {
     boolean isFull = unevictable >= limit || (sum / 2 > limit && isFallingBehind(prefix, reports));
     return rule.toBuilder()
         .setFullMillis(isFull ? FULL_TTL_MILLIS : 0)
+        // At 1.5 times the limit, a transaction may not add bytes even if it also removes a key.
         .setOverfull(baseState.level() >= Levels.V0_6 && unevictable - limit >= limit / 2)
         .build();
   }
 
   /**
-   * Commits the results of a finished {@link QuotaRecount}, which recomputes usage after an
-   * upgrade. If the write fails, a later round retries.
+   * Commits the results of a finished {@link QuotaRecount}. After an upgrade, a recount switches a
+   * quota to exact sizes, which include Redis stream entries that release 0.5 missed, and may raise
+   * the limit by the difference (the allowance). If the write fails, a later round retries.
    */
   private void finishRecounts(
       ClusterState baseState, Map<Integer, QuotaUsageCollector.Answer> reports) {
@@ -256,6 +258,7 @@ public final class QuotaEnforcer {
       long sum,
       Map<Integer, QuotaUsageCollector.Answer> reports) {
     ByteString prefix = rule.getPrefix();
+    // The measure is the way of counting bytes: legacy, exact, or only the keys with a TTL.
     QuotaMeasure measure = QuotaRules.evictableMeasure(rule);
     long goal = capacity - Math.max(0, capacity - allowance) / 10;
     if (sum <= goal) {
@@ -337,6 +340,7 @@ public final class QuotaEnforcer {
             group,
             EvictionGoal.newBuilder()
                 .setPrefix(prefix)
+                // The epoch (slot table version) lets a slot migration invalidate the goal.
                 .setEpoch(report.epoch())
                 .setMeasure(measure)
                 .setBytes((long) target.applyAsDouble(report))

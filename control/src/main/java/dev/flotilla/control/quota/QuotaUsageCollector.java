@@ -65,15 +65,17 @@ public final class QuotaUsageCollector {
     }
 
     /**
-     * Returns the size of the keys without a TTL, for a quota that does not evict them. Until they
-     * have been counted, the result preserves the quota's state: all bytes if the quota is full,
-     * otherwise 0.
+     * Returns the size of the keys without a TTL, for a quota that does not evict them. While the
+     * group is still counting its existing keys, the result preserves the quota's state: all bytes
+     * if the quota is full, otherwise 0.
      */
     long persistentBytes(ByteString prefix) {
       QuotaUse usage = usage(prefix);
       if (usage.hasVolatileBytes() && !usage.getCounting()) {
         return usage.getBytes() - usage.getVolatileBytes();
       }
+      // The rule is the group's copy of the quota, and fullMillis is how much longer it rejects
+      // writes.
       return usage.getRule().getFullMillis() > 0 ? usage.getBytes() : 0;
     }
   }
@@ -225,6 +227,12 @@ public final class QuotaUsageCollector {
         .toList();
   }
 
+  /**
+   * Sums the reports for one quota.
+   *
+   * @param recounts whether the groups are recounting the quota after an upgrade, to switch it to
+   *     exact sizes. The allowance is the amount by which such a recount has raised the limit
+   */
   private QuotaStatus status(
       Quota quota,
       boolean recounts,
@@ -234,6 +242,7 @@ public final class QuotaUsageCollector {
     long bytes = 0;
     long keys = 0;
     long persistent = 0;
+    // The retired counters are those of groups that have been removed.
     long evicted = quota.getRetiredEvictedKeys();
     long refused = quota.getRetiredRefusedWrites();
     boolean full = false;

@@ -205,6 +205,8 @@ public final class LockResolver implements AutoCloseable {
         || !inProgress.add(resolution)) {
       return;
     }
+    // The abort has no effect if the attempt has committed. The response then lists the committed
+    // locks.
     calls.send(
         primary,
         Command.newBuilder().setAbort(AbortAttempt.newBuilder().setAttempt(resolution.attempt)),

@@ -99,8 +99,9 @@ final class ResolverCalls {
           if (result.isEmpty() || result.get().getStatus() == Status.STATUS_OK) {
             callback.accept(result);
           } else if (command.hasResolve()) {
-            // Resolving a large transaction takes many commands, each of which makes progress. The
-            // result's number says how many slots are done.
+            // A Resolve command commits or rolls back a transaction's locks, slot by slot. A large
+            // transaction takes many such commands, and the result's number says how many slots are
+            // done.
             List<SlotLock> locks = command.getResolve().getLocksList();
             command
                 .getResolveBuilder()
@@ -108,7 +109,8 @@ final class ResolverCalls {
                 .addAllLocks(locks.subList((int) result.get().getNumber(), locks.size()));
             send(group, command, callback);
           } else {
-            // A large transaction cannot be aborted while its lease is valid.
+            // The abort was refused, because the transaction is written in many steps and its
+            // coordinator's lease is still valid.
             callback.accept(Optional.empty());
           }
         });

@@ -70,6 +70,7 @@ public record RestartRule(ClusterView view) {
                         .collect(Collectors.joining(", "))));
   }
 
+  /** Returns whether a membership change is in progress, or a learner is waiting to be promoted. */
   private static boolean isChanging(Group group) {
     Member leader = group.leader();
     return group.changing()

@@ -30,8 +30,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The gRPC client through which a backup reads checkpoints, log entries and consistent cuts (one
- * log position per group). The client connects on first use, and discovers nodes beyond its seed
- * addresses.
+ * log position per group). The client also reads and updates the backup record, in which the
+ * metadata group tracks the writer lease and progress of each target (backup storage location). It
+ * connects on first use, and discovers nodes beyond its seed addresses.
  */
 public final class GrpcClusterSource implements ClusterSource {
   private static final Duration DEFAULT_RETRY_TIMEOUT = Duration.ofSeconds(15);
@@ -101,7 +102,7 @@ public final class GrpcClusterSource implements ClusterSource {
   }
 
   /**
-   * Removes a target (backup storage location) from the cluster's records, if present.
+   * Removes a target from the backup record, if present.
    *
    * @throws SourceException with {@code LEASE_TAKEN} while a writer holds the target's lease
    */

@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
 final class GrpcWriterLease implements WriterLease {
   private static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(2);
 
+  /** Updates the cluster's backup record, which holds each target's lease and progress. */
   interface RecordUpdater {
     RecordReply send(UpdateRecordRequest request, Duration retryTimeout) throws SourceException;
   }
@@ -76,7 +77,8 @@ final class GrpcWriterLease implements WriterLease {
   }
 
   /**
-   * Starts a new generation (a distinct history of the cluster) if the given one is still current.
+   * Starts a new generation (a branch of the cluster's history, like a PostgreSQL timeline) if the
+   * given one is still current.
    */
   @Override
   public BackupRecord leaveGeneration(long generation) throws SourceException {

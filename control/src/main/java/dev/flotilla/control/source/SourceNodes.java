@@ -193,6 +193,8 @@ final class SourceNodes implements AutoCloseable {
                 "%s belongs to the cluster %s, not %s"
                     .formatted(address, layout.getClusterId(), clusterId)));
       }
+      // The request states the highest feature level (cluster-wide version) that this program
+      // supports.
       StatusRequest request =
           StatusRequest.newBuilder()
               .setCaller(Program.newBuilder().setNewestLevel(Levels.NEWEST))

@@ -56,6 +56,10 @@ record TopologySnapshot(List<Answer> answers) {
         .findFirst();
   }
 
+  /**
+   * Returns the layout of the metadata group's leader or, without one, the layout with the highest
+   * epoch (slot table version).
+   */
   ClusterLayout layout() {
     return metaLeader()
         .map(leader -> leader.node().layout())

@@ -39,9 +39,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An immutable snapshot of the cluster's metadata, as stored in the metadata group at one revision.
- * Which records exist depends on the feature level, the cluster-wide version that enables new
- * formats.
+ * An immutable snapshot of the cluster's metadata, parsed from a {@link MetaCopy} (the metadata
+ * group's keys and values at one revision). Which records exist depends on the feature level, the
+ * cluster-wide version that enables new formats. Level 2 is that of release 0.1.
  */
 public final class ClusterState {
   private final MetaCopy copy;
@@ -207,11 +207,15 @@ public final class ClusterState {
         .orElse(List.of());
   }
 
+  /** Returns the start time and statistics of the last change that required slots to migrate. */
   public Optional<Resharding> resharding() {
     return record(StateKeys.RESHARDING, Resharding.parser());
   }
 
-  /** Returns the node restart that was started and not ended, even if its permit has expired. */
+  /**
+   * Returns the node restart that was started and not ended, even if its permit (the lease that
+   * lets one node restart at a time) has expired.
+   */
   public Optional<Restart> restart() {
     return record(StateKeys.RESTART, Restart.parser()).filter(restart -> restart.getNode() != 0);
   }
@@ -339,7 +343,10 @@ public final class ClusterState {
     return ring.isEmpty() ? slots : Ring.table(ring, slots.epoch());
   }
 
-  /** Returns the groups on the ring, which fully determine {@link #desiredSlots}. */
+  /**
+   * Returns the groups on the ring, which fully determine {@link #desiredSlots}. A group's share,
+   * if set, overrides the number of points (virtual nodes) that its weight would give it.
+   */
   public List<RingGroup> ringGroups() {
     return ringGroups(spec -> spec.getState() == GroupState.GROUP_STATE_ACTIVE);
   }

@@ -62,8 +62,8 @@ public record InitialClusterState(
 
   /**
    * Returns the change that raises a cluster to the newest feature level (the cluster-wide version
-   * that enables new formats). The configuration is used only for a cluster at level 2, which
-   * stores nothing but a slot table and memberships.
+   * that enables new formats). The configuration is used only for a cluster of release 0.1 (level
+   * 2), which stores nothing but a slot table and memberships.
    *
    * @throws IllegalArgumentException if the configured weights do not produce the stored slot
    *     table, which would cause an unrequested migration

@@ -60,6 +60,7 @@ public final class StateChange {
     return put(StateKeys.NODES + node.getId(), node);
   }
 
+  /** Writes the record of a slot migration, under its source group. */
   public StateChange put(Move move) {
     return put(StateKeys.MOVES + move.getSource(), move);
   }
@@ -68,6 +69,7 @@ public final class StateChange {
     return put(StateKeys.SLOTS, table);
   }
 
+  /** Writes the feature level, the cluster-wide version that enables new formats. */
   public StateChange put(ClusterLevel level) {
     return put(StateKeys.LEVEL, level);
   }

@@ -14,8 +14,13 @@ public final class StateKeys {
   public static final String LEVEL = PREFIX + "level";
 
   public static final String SETTINGS = PREFIX + "settings";
+
+  /** The lease that lets one node at a time restart. */
   public static final String RESTART = PREFIX + "restart";
+
+  /** The start time and statistics of the last change that required slots to migrate. */
   public static final String RESHARDING = PREFIX + "resharding";
+
   public static final String PLACEMENT = PREFIX + "placement";
 
   /** The storage quotas. The key is written from feature level 6 on, and is never deleted. */

@@ -120,7 +120,8 @@ public record UpgradeReport(ClusterView view) {
    * release.
    */
   public List<ClusterView.Node> blockingNodes() {
-    // From feature level 3 on, a node without replicas may receive some at any time.
+    // From the feature level of release 0.2 on, a node without replicas may receive some at any
+    // time.
     return view.nodes().stream()
         .filter(node -> isMember(node) || (node.answers() && level() >= Levels.V0_2))
         .filter(node -> !isUpToDate(node))

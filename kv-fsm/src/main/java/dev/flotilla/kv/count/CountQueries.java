@@ -44,6 +44,7 @@ public final class CountQueries {
           .build();
     }
     return result
+        // The frozen flag warns the caller that neither group counts the slots being handed over.
         .setFrozen(state.transfers().hasSlotsInHandover())
         .setCount(count(query, nowMillis))
         .build();

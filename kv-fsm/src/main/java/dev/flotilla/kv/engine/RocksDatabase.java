@@ -42,10 +42,11 @@ final class RocksDatabase implements AutoCloseable {
   private static final int LEVELS = 7;
 
   /**
-   * The number of level-0 files that triggers a compaction, by the replica's stagger index. The
-   * replicas of a group flush at the same log positions, so with a single trigger they would all
-   * compact simultaneously. The values are pairwise coprime. They are about three times the
-   * default, because a compaction rewrites the next level however little data it adds.
+   * The number of level-0 files that triggers a compaction, by stagger index (a number that differs
+   * between a group's replicas). The replicas flush at the same log positions, so with a single
+   * trigger they would all compact simultaneously. The values are pairwise coprime. They are about
+   * three times the default, because a compaction rewrites the next level however little data it
+   * adds.
    */
   private static final List<Integer> LEVEL_0_COMPACTION_TRIGGERS = List.of(13, 11, 16, 9, 17);
 
@@ -80,6 +81,8 @@ final class RocksDatabase implements AutoCloseable {
   final ReadOptions multiGetOptions;
   final WriteOptions writeOptions;
   final FlushOptions flushOptions;
+
+  /** Runs manual compactions to reclaim the space of deleted records. */
   final RocksDbReclaimer reclaimer;
 
   private RocksDatabase(

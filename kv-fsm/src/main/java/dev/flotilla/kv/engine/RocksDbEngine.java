@@ -165,6 +165,7 @@ public final class RocksDbEngine implements KvEngine {
     }
   }
 
+  /** Runs a series of scans, which share one iterator where possible. */
   @Override
   public void scanSeries(Runnable scans) {
     inSeries = true;
@@ -215,6 +216,8 @@ public final class RocksDbEngine implements KvEngine {
   @Override
   public Usage usage() {
     RocksDbReclaimer reclaimer = database.reclaimer;
+    // Read steps (the records visited) are counted by the cache in front of this engine, so 0 is
+    // reported.
     return new Usage(reclaimer.diskBytes(), reclaimer.isRequested(), 0, reclaimer.writeStats());
   }
 
@@ -229,6 +232,8 @@ public final class RocksDbEngine implements KvEngine {
       writes.replay((key, value) -> add(target, key, value));
       writeWhenPossible(target);
       writeCount.incrementAndGet();
+      // The reclaimer estimates garbage to schedule compactions. New bytes overwrite nothing, so
+      // they add none.
       database.reclaimer.recordWrite(target.getDataSize(), writes.newBytes());
     } catch (RocksDBException e) {
       if (isOutOfSpace(e)) {

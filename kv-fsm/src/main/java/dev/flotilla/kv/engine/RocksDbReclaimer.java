@@ -29,8 +29,9 @@ final class RocksDbReclaimer implements AutoCloseable {
   private static final long MIN_GARBAGE_BYTES = 1 << 20;
 
   /**
-   * For this many runs after a rewrite, about four minutes, small amounts of overwritten data start
-   * no further rewrite. Otherwise a small, busy database would be rewritten after every flush.
+   * For this many calls of {@link #run} after a full compaction, about four minutes, small amounts
+   * of overwritten data start no further one. Otherwise a small, busy database would be rewritten
+   * after every flush.
    */
   static final int COOLDOWN_RUNS = 20;
 

@@ -59,6 +59,11 @@ public final class RocksDbResources implements AutoCloseable {
   private final Env env;
   private final Cache cache;
   private final WriteBufferManager writeBufferManager;
+
+  /**
+   * One reclaimer for each open engine, which compacts the engine to free the space of deleted
+   * records.
+   */
   private final Set<RocksDbReclaimer> reclaimers = ConcurrentHashMap.newKeySet();
 
   public RocksDbResources() {

@@ -24,6 +24,8 @@ final class ShortLivedRecords {
   private final long maxBytes;
   private final Map<Key, byte[]> records = new LinkedHashMap<>();
   private long bytes;
+
+  /** The highest two-byte key prefix added since the records were last cleared. */
   private int maxPrefix = NO_PREFIX;
 
   ShortLivedRecords(long maxBytes) {
@@ -81,7 +83,10 @@ final class ShortLivedRecords {
     return (long) ENTRY_BYTES + key.length + value.length;
   }
 
-  /** A map key. Every read and write looks one up, and {@code ByteBuffer} hashes byte by byte. */
+  /**
+   * A byte array as a map key. {@code ByteBuffer} is not used because it hashes byte by byte, and
+   * every read and write does a lookup.
+   */
   private record Key(byte[] array) {
     private static final Hasher64 XXH3 = Hashing.xxh3_64();
 

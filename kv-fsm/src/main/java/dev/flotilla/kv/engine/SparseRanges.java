@@ -113,8 +113,8 @@ final class SparseRanges {
    */
   private byte @Nullable [] lookUp(
       Range range, byte[] from, byte @Nullable [] to, KvEngine.Visitor visitor) {
-    // The range is copied, because a read may make the source report earlier writes, which changes
-    // the range.
+    // The keys are copied, because a read may make the source apply buffered writes, whose onWrite
+    // calls change the range.
     byte[] end = range.end;
     for (byte[] key : List.copyOf(range.keys.tailSet(from, true))) {
       if (!isBefore(key, to) || !visitor.visit(key, Objects.requireNonNull(source.get(key)))) {

@@ -44,8 +44,8 @@ import org.jspecify.annotations.Nullable;
 final class WriteBackCache {
 
   /**
-   * The buffer's size divided by the largest write, and by the active segment's limit while another
-   * is frozen.
+   * The largest write is the buffer's size divided by this number. The active segment has the same
+   * limit while another segment is frozen.
    */
   private static final int SEGMENTS_PER_BUFFER = 4;
 
@@ -164,7 +164,8 @@ final class WriteBackCache {
       return activeBytes() + bytes <= maxSegmentBytes;
     }
     // A record may leave a gap of its own size at the buffer's end. A quarter of the buffer is
-    // reserved for short-lived records, which are drained into the segment without this check.
+    // reserved for the records that the caller holds back (see ShortLivedRecords) and later puts
+    // without this check.
     return activeBytes() + bytes <= segmentBytes
         && head - frozenFrom + 2 * bytes <= buffer.length - segmentBytes;
   }

@@ -61,6 +61,7 @@ public final class WriteBackEngine implements KvEngine {
 
   private long treeBytes;
 
+  /** The key ranges known to consist mostly of tombstones, which scans jump over. */
   private final SparseRanges sparse = new SparseRanges(new Layers());
 
   /** The bytes that the dirty records will free in the engine. */
@@ -72,6 +73,7 @@ public final class WriteBackEngine implements KvEngine {
   /** The number of in-memory tombstones that scans have skipped. */
   private long skippedTombstones;
 
+  /** The number of records and tombstones that reads have visited. */
   private final LongAdder readSteps = new LongAdder();
 
   /** The write to the engine in progress, or null. */

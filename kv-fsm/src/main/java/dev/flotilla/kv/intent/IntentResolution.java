@@ -67,8 +67,9 @@ public final class IntentResolution {
     if (header == null || isBudgetExhausted()) {
       return header == null;
     }
-    // Only a header with the listed lock number commits. A delayed duplicate of a step creates a
-    // header with a different number.
+    // A header's lock number is the slot's revision when the header was created. The request
+    // carries the number that the commit decision recorded, or 0 to roll back. A header that a
+    // delayed duplicate of a lock request has recreated has another number, and is rolled back too.
     header = header.withOutcome(listed.getNumber() == header.lockNumber());
     for (SlotRecord intent : nextIntents(slot, header)) {
       if (isBudgetExhausted()
@@ -115,6 +116,7 @@ public final class IntentResolution {
         records.parts().drop(slot, staged);
       } else if (root.parts() == null) {
         PendingWrite withStagedParts = new PendingWrite.Value(root.withParts(staged), List.of());
+        // A new collection adopts the staged pages. The note is the write's payload for watchers.
         entry =
             new LockRecord.Entry(
                 entry.key(), entry.expiresAtMillis(), withStagedParts, entry.note());
@@ -129,6 +131,7 @@ public final class IntentResolution {
     recordsLeft--;
     bytesLeft -= stored.bytes();
     records.replace(stored.key(), intent, null);
+    // Apply or drop the write in the same way as for an ordinary two-phase commit.
     new ParticipantSteps(group, records).resolveKey(recordKey, intent.lock(), entry, commits);
     return true;
   }

@@ -66,6 +66,8 @@ public final class IntentSteps {
     if (problem != null) {
       return StepChecks.invalid(problem);
     }
+    // Part is the wire name of a subtransaction. KEEP_OUTCOME means that only its status, and not
+    // each result, is stored for retries.
     Part part = Part.newBuilder().addAllOps(step.getOpsList()).setLarge(true).build();
     SubTransaction subTxn =
         new SubTransaction(group, records, part, Keep.KEEP_OUTCOME, group.clockMillis())
@@ -120,7 +122,10 @@ public final class IntentSteps {
         .build();
   }
 
-  /** Raises the slot's revision, and returns the attempt's header or a new one. */
+  /**
+   * Raises the slot's revision, and returns the attempt's header or a new one. A new header takes
+   * that revision as its lock number, by which the commit decision later identifies it.
+   */
   private IntentHeader openHeader(int slot, LargeStep step) {
     group.raiseRevision(slot);
     IntentHeader header = intents.header(slot, step.getAttempt());
@@ -143,6 +148,8 @@ public final class IntentSteps {
         continue;
       }
       addedBySlot.merge(slot, ownIntent == null ? 1 : 0, Integer::sum);
+      // The intent queues behind the lock of an ordinary (not large) transaction, and is granted by
+      // a later Lock step.
       if (records.locks().hasOrdinaryLock(key)) {
         records.replace(KeyCodec.intent(slot, attempt, key), ownIntent, IntentRecord.QUEUED);
         result.addWaitingOps(i);
@@ -163,8 +170,9 @@ public final class IntentSteps {
   }
 
   /**
-   * Returns whether the lock holder is older, so that the requester must abort under wait-die. A
-   * holder whose outcome is decided waits for no locks, so any transaction may wait for it.
+   * Returns whether the lock holder is older, so that the requester must abort under wait-die. The
+   * attempts' random ids break ties. A holder whose outcome is decided waits for no locks, so any
+   * transaction may wait for it.
    */
   private boolean isOlder(KeyLock holder, LargeStep step) {
     IntentHeader header =
@@ -183,6 +191,7 @@ public final class IntentSteps {
     byte[] recordKey = KeyCodec.data(slot, key);
     KeyState state = new KeyState(records.data(recordKey), 0, group.clockMillis());
     if (state.stored() != null && state.live() == null) {
+      // Delete the record without a new revision or a delete event.
       group.store(recordKey, state, new KeyWrite(null, 0, false));
     }
     return state.live();
@@ -232,6 +241,7 @@ public final class IntentSteps {
           // The write needs a new revision. The header's lock number may be too low, because a key
           // that was locked later may have a higher revision.
           group.raiseRevision(slot);
+          // A bit mask of the Redis databases that the writes affect.
           int databases = 0;
           for (LockRecord.Entry write : writes) {
             int database = Databases.of(KeyCodec.data(slot, write.key()));
@@ -241,6 +251,7 @@ public final class IntentSteps {
               records.replace(
                   KeyCodec.intent(slot, attempt, write.key()),
                   intent,
+                  // The note is the write's payload for watchers.
                   intent.withPreparedWrite(group.revision(slot), write.write(), write.note()));
             }
           }

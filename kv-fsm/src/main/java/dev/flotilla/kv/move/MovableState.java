@@ -18,6 +18,11 @@ public abstract class MovableState extends ReplicatedState {
   private final DeferredExpiry deferredExpiry = new DeferredExpiry(this);
 
   private Transfers transfers = Transfers.NONE;
+
+  /**
+   * Produces the records that an outgoing move copies to its target, or null if no export is
+   * running.
+   */
   private @Nullable Exporter exporter;
 
   protected MovableState(KvEngine engine) {

@@ -29,7 +29,8 @@ public final class CommandFingerprint {
     }
     if (command.hasCommit()) {
       // Use the fingerprint of the whole transaction. A Commit carries only one group's operations,
-      // which may differ between attempts.
+      // which may differ between attempts. The keep field says how much of the response the session
+      // stores.
       fingerprint.add(command.getCommit().getFingerprint()).add(command.getCommit().getKeepValue());
     }
     return (int) fingerprint.hash.getAsLong();
@@ -61,6 +62,7 @@ public final class CommandFingerprint {
 
   CommandFingerprint add(Condition condition) {
     hash.putInt(condition.getTestCase().getNumber()).putLong(condition.getRevisionIs());
+    // The change revision is that of the key's last change of value or expiry.
     if (condition.hasChangeRevisionIs()) {
       hash.putLong(condition.getChangeRevisionIs());
     }

@@ -8,7 +8,10 @@ import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.proto.operation.DecimalCounter;
 import java.util.OptionalLong;
 
-/** The operations that treat a key's value as a {@link DecimalCounter}. */
+/**
+ * The operations that treat a key's value as a {@link DecimalCounter}, a 64-bit integer stored as
+ * decimal text.
+ */
 enum CounterOperation implements KeyOperation {
   /**
    * Adds a delta to the counter. A 64-bit overflow is reported in the same way as a violated bound.

@@ -13,7 +13,12 @@ import org.jspecify.annotations.Nullable;
  * @param result the response to return once the change is stored
  */
 public record Evaluation(@Nullable KeyWrite write, KeyResult result) {
-  /** Returns an evaluation without a write, whose result reports the key's current revision. */
+  /**
+   * Returns an evaluation without a write, whose result reports the key's current revision.
+   *
+   * @param number the numeric payload of the result code, such as a value's size, or 0 if it has
+   *     none
+   */
   static Evaluation unchanged(KeyState key, Code code, long number) {
     return new Evaluation(null, key.result(code, number));
   }

@@ -9,6 +9,9 @@ import org.jspecify.annotations.Nullable;
  * command of that kind.
  */
 public interface KeyOperation {
+  /**
+   * Returns the accessors and properties of this kind of command, such as its key and value size.
+   */
   CommandOperation description();
 
   /**

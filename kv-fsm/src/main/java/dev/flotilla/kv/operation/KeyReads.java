@@ -25,6 +25,8 @@ public final class KeyReads {
     if (!operation.returnsValue(command)) {
       return key.result(KeyResult.Code.OK, 0).toProto();
     }
+    // A read with anyType accepts Redis collections as well as strings, and also returns the type,
+    // the expiry time and the group's clock.
     Read read = command.getRead();
     DataRecord record = key.live();
     CommandResult.Builder result = CommandResult.newBuilder();
@@ -49,6 +51,7 @@ public final class KeyReads {
         .setStatus(Status.STATUS_OK)
         .setExisted(true)
         .setRevision(record.revision())
+        // Unlike the revision, the change revision also covers expiry changes.
         .setChangeRevision(record.changeRevision())
         .setExpiresInMillis(expiresAtMillis == 0 ? 0 : expiresAtMillis - key.clockMillis())
         .build();

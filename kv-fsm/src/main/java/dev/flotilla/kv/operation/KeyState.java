@@ -7,7 +7,8 @@ import dev.flotilla.proto.kv.v1.ValueType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of a key, against which an operation is evaluated.
+ * The state of a key, against which an operation is evaluated. A key's revision is that of its
+ * value, while its change revision also covers expiry changes.
  *
  * @param stored the key's record, which may have expired, or null if there is none
  * @param nextRevision the next revision of the key's slot
@@ -44,7 +45,12 @@ public record KeyState(@Nullable DataRecord stored, long nextRevision, long cloc
     return atMillis != 0 ? atMillis : expiresAt(ttlMillis);
   }
 
-  /** Returns a result that reports the key's current revision. */
+  /**
+   * Returns a result that reports the key's current revision.
+   *
+   * @param number the numeric payload of the result code, such as a counter's value, or 0 if it has
+   *     none
+   */
   KeyResult result(KeyResult.Code code, long number) {
     DataRecord current = live();
     return new KeyResult(code, current == null ? 0 : current.revision(), current != null, number);

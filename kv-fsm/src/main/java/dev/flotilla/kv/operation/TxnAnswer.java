@@ -24,11 +24,22 @@ public final class TxnAnswer {
   private static final int MARKER = 0xFE;
 
   private static final int EXISTED = 1;
+
+  /** The result has a numeric payload, such as a counter's value. */
   private static final int NUMBER = 2;
+
   private static final int FAILED_OP = 4;
+
+  /**
+   * The result has the revision of the key's last change of value or expiry, and the remaining TTL.
+   */
   private static final int CHANGE_REVISION = 8;
+
   private static final int VALUE = 16;
+
+  /** Only the transaction's outcome is stored, without the results of its operations. */
   private static final int RESULTS_OMITTED = 32;
+
   private static final int MESSAGE = 64;
   private static final int TYPE = 128;
 
@@ -41,7 +52,10 @@ public final class TxnAnswer {
     return (response[0] & 0xFF) == MARKER;
   }
 
-  /** Returns whether this format can represent a result that a transaction coordinator has sent. */
+  /**
+   * Returns whether this format can represent a result that a transaction coordinator has sent. The
+   * format has no place for parts (a collection's sub-records), nested results or locks.
+   */
   public static boolean isStorable(CommandResult result) {
     return result.getStatusValue() > 0
         && result.getRevision() >= 0

@@ -112,8 +112,8 @@ enum ValueOperation implements KeyOperation {
   };
 
   /**
-   * The highest revision that an import may request, which keeps a slot's later revisions far from
-   * overflow.
+   * The highest restored revision (the original revision that an imported key keeps). The limit
+   * keeps a slot's later revisions far from overflow.
    */
   private static final long MAX_RESTORED_REVISION = (1L << 53) - 1;
 

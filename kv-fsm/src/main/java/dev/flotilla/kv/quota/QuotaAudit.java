@@ -94,6 +94,7 @@ public final class QuotaAudit {
     return mismatches;
   }
 
+  /** Returns whether the incremental scan that initializes the counter has passed the key. */
   private static boolean isCounted(UsageCounter counter, ByteString name) {
     byte[] next = counter.scanCursor;
     return next == null || Arrays.compareUnsigned(name.toByteArray(), next) < 0;

@@ -52,6 +52,11 @@ public final class QuotaLedger implements KeyListener {
   private long revision;
 
   private byte[] rulesRecord = NO_RULES;
+
+  /**
+   * The latest time until which any quota is full. The full state expires unless new rules renew
+   * it.
+   */
   private long latestFullMillis;
 
   /**
@@ -338,9 +343,9 @@ public final class QuotaLedger implements KeyListener {
 
   /**
    * Returns the rule of the full quota against which a write must be checked. Returns null if no
-   * full quota covers the key, or if the sender has already checked the write. An overfull quota
-   * (at 1.5 times its limit) disregards the sender's check if that allowed growth because of a
-   * removal.
+   * full quota covers the key, or if the sender has already checked the write ({@code
+   * passesQuota}). A sender may allow growth because the same request also removes something
+   * ({@code reliesOnRemoval}), which an overfull quota (at 1.5 times its limit) does not accept.
    */
   public @Nullable QuotaRule fullQuotaFor(Command write, byte[] key) {
     QuotaState quota = isAnyFull() ? findCovering(key, KeyCodec.PREFIX_BYTES) : null;

@@ -104,6 +104,8 @@ public final class QuotaSteps {
     if (nextScan() == null) {
       return null;
     }
+    // The index makes consecutive commands differ, because an identical one is proposed only after
+    // a delay.
     CountKeys.Builder step = CountKeys.newBuilder().setAfterIndex(state.applied().index());
     return QuotaCommand.newBuilder().setCount(step).build().toByteArray();
   }
@@ -158,7 +160,9 @@ public final class QuotaSteps {
   // ---- eviction ----
 
   /**
-   * Returns the goal's quota if the goal is still valid and usage exceeds it, and null otherwise.
+   * Returns the goal's quota if usage exceeds the goal (the bytes that may remain after eviction),
+   * and null otherwise. A goal is void once the measure or the epoch (slot assignment version) has
+   * changed.
    */
   private @Nullable QuotaState quotaAboveGoal(EvictionGoal goal) {
     QuotaState quota = ledger.findByPrefix(goal.getPrefix());
@@ -243,6 +247,7 @@ public final class QuotaSteps {
               .addUsesBuilder()
               .setRule(
                   quota.rule.toBuilder()
+                      // The remaining time for which the quota rejects writes.
                       .setFullMillis(Math.max(0, quota.fullUntilMillis - nowMillis)))
               .setCounting(quota.isCounting())
               .setEvictedKeys(quota.evictedKeys)

@@ -107,6 +107,7 @@ final class VictimSearch {
     int maxKeys = Math.clamp(request.getMaxKeys(), 1, MAX_KEYS);
     int wanted = (int) Math.min(maxKeys, Math.ceil(neededKeys / selectedShare));
     namesLeft = (long) SCANNED_NAMES_PER_VICTIM * maxKeys;
+    // The enforced counter covers all keys of the quota.
     boolean hasPersistentKeys = evictable.keys < quota.enforcedCounter().keys;
     boolean sawAll = collectNames(hasPersistentKeys ? maxKeys : wanted);
     List<Candidate> candidates = readCandidates(nowMillis, wanted);
@@ -127,6 +128,7 @@ final class VictimSearch {
     long bytesToFree = excessBytes;
     for (Candidate next :
         candidates.subList(0, (int) Math.ceil(candidates.size() * selectedShare))) {
+      // Stop before a key that would free far too much, unless the request allows overshooting.
       if (bytesToFree <= 0 || (next.bytes > 2 * bytesToFree && !request.getRoundsUp())) {
         return;
       }

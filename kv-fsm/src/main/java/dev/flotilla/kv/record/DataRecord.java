@@ -90,7 +90,10 @@ public record DataRecord(
     return of(revision, createRevision, changeRevision, keyExpiryMillis(), type, parts, value());
   }
 
-  /** Returns this record with its expiry times postponed for a restore. */
+  /**
+   * Returns this record with its expiry times postponed for a restore. The fields of a hash are
+   * postponed too, unless the last one had expired ({@code emptyAt}) by the backup's clock.
+   */
   DataRecord withShiftedExpiry(TtlShift shift) {
     long shifted = shift.apply(keyExpiryMillis());
     FieldExpiry fields = fieldExpiry();

@@ -8,7 +8,8 @@ import java.util.List;
 
 /**
  * The commit record of a two-phase commit. The record states that a transaction attempt has
- * committed, and lists the locks whose writes must be applied.
+ * committed, and lists the locks whose writes must be applied. Each lock is identified by its slot
+ * and its number, which is the slot's revision when the lock was taken.
  */
 public record DecisionRecord(long decidedAtMillis, List<SlotLock> locks, byte[] bytes)
     implements RecordValue {

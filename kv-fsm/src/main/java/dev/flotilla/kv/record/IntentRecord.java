@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
 public record IntentRecord(
     boolean isGranted, boolean keyExists, long stagedRevision, long nextPage, LockRecord lock)
     implements RecordValue {
+  // An intent that is not granted yet, and has neither staged pages nor a write.
   public static final IntentRecord QUEUED =
       new IntentRecord(false, false, 0, 0, lockOf(0, 0, PendingWrite.NONE, ByteString.EMPTY));
 

@@ -32,12 +32,21 @@ public final class KeyCodec {
   /** Key prefix of the ordered index of the keys that intents are about to create. */
   public static final int PENDING_KEYS = 0xFFFA;
 
+  /**
+   * The size of an attempt's id: its ballot (priority by age), a random number and the primary
+   * slot.
+   */
   private static final int ATTEMPT_BYTES = 18;
+
   private static final int AREA_BYTES = 2;
 
   /** The length of the prefix of a record key, which consists of the slot and the record type. */
   public static final int PREFIX_BYTES = 3;
 
+  /**
+   * The size of the id that a key's parts share: the revision of the transaction that created them,
+   * and the key's ordinal in that transaction.
+   */
   private static final int PARTS_ID_BYTES = Long.BYTES + Short.BYTES;
 
   public static final byte[] SLOT_TABLE = RecordKeys.group(0x01);
@@ -45,7 +54,10 @@ public final class KeyCodec {
   /** The key of the state of slot migrations. */
   public static final byte[] TRANSFERS = RecordKeys.group(0x02);
 
-  /** The key of the record that holds the state digest for which the summaries are valid. */
+  /**
+   * The key of the record that holds the state digest (the hash of all records) for which the
+   * {@link #SUMMARIES} are valid.
+   */
   static final byte[] SUMMARIES_DIGEST = RecordKeys.group(0x03);
 
   /**
@@ -56,7 +68,9 @@ public final class KeyCodec {
 
   public static final byte[] QUOTA_RULES = RecordKeys.group(0x05);
 
-  // The following constants are key prefixes.
+  // The following constants are key prefixes of the storage quotas: their statistics and scan
+  // positions, and their per-slot usage by release 0.5's sizes, by exact sizes, and for keys with a
+  // TTL.
   public static final byte[] QUOTA_PROGRESS = RecordKeys.group(0x06);
   public static final byte[] QUOTA_COUNTS = RecordKeys.group(0x07);
   public static final byte[] QUOTA_EXACT_COUNTS = RecordKeys.group(0x10);

@@ -44,7 +44,12 @@ public final class LockTable {
               ? Long.compare(one.preparedAtMillis, other.preparedAtMillis)
               : compareKeys(one.recordKey, other.recordKey);
 
-  /** The in-memory metadata of one {@link LockRecord} or {@link IntentHeader}. */
+  /**
+   * The in-memory metadata of one {@link LockRecord} or {@link IntentHeader}.
+   *
+   * @param lock the slot and the lock number, which is the slot's revision when the locks were
+   *     taken
+   */
   public record Locks(byte[] recordKey, SlotLock lock, long preparedAtMillis) {
     public boolean isHeader() {
       return RecordKind.of(recordKey) == RecordKind.INTENT_HEADER;

@@ -21,8 +21,8 @@ public final class PartStore {
   private static final int SWEEP_PARTS = 256;
 
   /**
-   * The sweep's byte limit per log entry. A part must be read in order to subtract it from the
-   * state digest.
+   * The sweep's byte limit per log entry. Deleting a part requires reading it, in order to subtract
+   * its hash from the state digest (the sum of all records' hashes).
    */
   private static final int SWEEP_BYTES = 4 << 20;
 
@@ -36,7 +36,12 @@ public final class PartStore {
     this.records = records;
   }
 
-  /** Returns a part's content, or null if the part does not exist. */
+  /**
+   * Returns a part's content, or null if the part does not exist.
+   *
+   * @param id identifies the parts of one key, by the revision of the transaction that created them
+   *     and the key's ordinal in that transaction
+   */
   public @Nullable ByteString get(int slot, PartsId id, long number) {
     PartRecord part = stored(KeyCodec.part(slot, id, number));
     return part == null ? null : part.content();
@@ -61,7 +66,8 @@ public final class PartStore {
 
   /**
    * Returns up to {@code limit} parts, starting at the number {@code from}. Their total size is
-   * limited to {@code TxnLimits.LARGE_STEP_BYTES}, except that the first part is always returned.
+   * limited to what one log entry of a large transaction can carry, except that the first part is
+   * always returned.
    */
   public List<StoredPart> scan(int slot, PartsId id, long from, int limit) {
     List<StoredPart> found = new ArrayList<>();

@@ -58,6 +58,12 @@ import dev.flotilla.kv.state.StateDigest;
  * dev.flotilla.proto.expiry.FieldExpiry}. {@link RecordKeys} describes the expiry index and the
  * header.
  *
+ * <p>The <i>number</i> of a lock is the slot's revision when the lock was taken. A <i>deferred
+ * expiry</i> is an entry of the expiry index that is withheld until a slot migration ends, and the
+ * <i>epoch</i> is the version of the slot table. A <i>quota</i> limits the storage under a key
+ * prefix, and a <i>measure</i> selects one of its three usage counts. The classes that encode the
+ * records document the remaining fields.
+ *
  * <p><b>Encoding.</b> Numbers in keys are big-endian, so that keys sort numerically. Numbers in
  * values are varints (7 bits per byte, low bits first) unless a width is given. Times are
  * milliseconds on the replicated clock, and 0 means never.
@@ -75,8 +81,9 @@ import dev.flotilla.kv.state.StateDigest;
  *   <li>An edit is 0 for a delete, {@code 1 length content}, or {@code 2 count { offset remove
  *       length bytes }*}.
  *   <li>A partsId is {@code revision(8) ordinal(2)}.
- *   <li>A quota's flags are those of {@code QuotaRule} in quota.proto, from the lowest bit: evicts,
- *       only volatile, exact sizes, recounts, overfull.
+ *   <li>A quota's flags are those of {@code QuotaRule} in quota.proto, from the lowest bit: evicts
+ *       keys, evicts only keys with a TTL, enforces exact sizes, is being recounted with exact
+ *       sizes, has reached 1.5 times its limit.
  * </ul>
  *
  * <p><b>Feature levels.</b> A record is written only once the cluster-wide feature level allows it.
@@ -111,6 +118,7 @@ public final class RecordFormat {
 
   private RecordFormat() {}
 
+  /** Encodes the record that stores a slot's revision. */
   public static byte[] slotRecord(long slotRevision) {
     return new RecordWriter(1 + RecordWriter.sizeOf(slotRevision))
         .writeByte(VERSION)

@@ -79,7 +79,7 @@ public enum RecordKind {
     @Override
     void expire(ExpiryIndex.DueEntry due, RecordStore store) {
       if (store.locks().suspendsExpiry(due.recordKey())) {
-        // Releasing the lock reinserts the entry.
+        // A key does not expire while it is locked. Releasing the lock reinserts the entry.
         store.expiry().remove(due.atMillis(), due.recordKey());
         return;
       }
@@ -112,7 +112,8 @@ public enum RecordKind {
 
     /**
      * Reports pending writes as soon as they are locked, because the transaction commits in another
-     * group and this group finds out only later.
+     * group and this group finds out only later. The locks' number is the revision that the writes
+     * will have.
      */
     @Override
     void reportChangedKeys(
@@ -133,7 +134,10 @@ public enum RecordKind {
     }
   },
 
-  /** A lock on one key, with its pending write, of a transaction too large for one log entry. */
+  /**
+   * A lock on one key, with its pending write, of a transaction too large for one log entry. A key
+   * that the write will create is indexed as a pending key.
+   */
   INTENT(0x31) {
     @Override
     public RecordValue parse(byte[] bytes) {
@@ -281,7 +285,10 @@ public enum RecordKind {
     return null;
   }
 
-  /** Visits the keys of the record's entries in all indexes. */
+  /**
+   * Visits the keys of the record's entries in all indexes, including the {@link DueKeyIndex} of
+   * Redis hashes with expiring fields.
+   */
   public final void forEachIndexKey(byte[] key, RecordValue value, Consumer<byte[]> action) {
     byte[] indexKey = indexKey(key, value);
     if (indexKey != null) {

@@ -152,6 +152,8 @@ public final class RecordStore {
 
   private void reindex(RecordKind kind, byte @Nullable [] before, byte @Nullable [] after) {
     if (before == null && after != null) {
+      // Short-lived records (locks and commit decisions) are usually deleted before they reach the
+      // disk.
       if (kind.isShortLived()) {
         state.staged().putShortLived(after, EMPTY);
       } else {

@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
 public final class RecordSummaries {
   /**
    * The minimum size of a summarized value. A smaller value costs little more to read than its
-   * summary, and may have a {@link FieldExpiry} header, which a summary lacks.
+   * summary. Such a value may also be the root page of a Redis hash with expiring fields, whose
+   * {@link FieldExpiry} header a summary lacks.
    */
   private static final int MIN_VALUE_BYTES = FieldExpiry.ROOT_LIMIT_BYTES;
 

@@ -20,6 +20,11 @@ public final class RecordKeys {
   /** Area of records that describe the whole group. */
   public static final int GROUP = 0xFFFF;
 
+  /**
+   * The key of the header: the applied log position, the replicated clock, the sum of all records'
+   * hashes, the number and size of the user's entries, and optional derived data of the state
+   * machine (the extension).
+   */
   static final byte[] HEADER = group(0x00);
 
   private static final int EXPIRY_PREFIX_BYTES = 10;

@@ -127,7 +127,10 @@ public final class WriteBatch implements KvEngine.KvWrites {
         visitor);
   }
 
-  /** See {@link KvEngine#scanSeries}. */
+  /**
+   * Runs a series of scans, which are cheaper if each begins after the previous one. See {@link
+   * KvEngine#scanSeries}.
+   */
   public void scanSeries(Runnable scans) {
     engine.scanSeries(scans);
   }

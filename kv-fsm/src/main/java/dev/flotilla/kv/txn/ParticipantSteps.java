@@ -38,6 +38,8 @@ public final class ParticipantSteps {
     if (problem != null) {
       return StepChecks.invalid(problem);
     }
+    // "Part" is this group's operations. "Keep" selects how much of the response is stored for the
+    // client's retries.
     SubTransaction subTxn =
         new SubTransaction(
             group, records, prepare.getPart(), prepare.getKeep(), group.clockMillis());
@@ -46,6 +48,8 @@ public final class ParticipantSteps {
     if (refusal != null) {
       return refusal;
     }
+    // Intents, the locks of transactions that span several log entries, do not count against the
+    // key limit.
     LockTable table = records.locks();
     if (table.ordinaryLocks() + subTxn.keyCount() > TxnLimits.MAX_LOCKED_KEYS
         || table.lockedKeyBytes() + subTxn.keyBytes() > MAX_LOCKED_KEY_BYTES) {

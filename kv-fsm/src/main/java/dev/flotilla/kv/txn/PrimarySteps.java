@@ -52,7 +52,9 @@ public final class PrimarySteps {
   }
 
   /**
-   * Executes a Commit, or returns the stored response to a duplicate.
+   * Executes a Commit, or returns the stored response to a duplicate. The Commit's {@link Keep}
+   * selects what the session stores: all results, only the outcome, or nothing for a read-only
+   * transaction.
    *
    * @param session the session entry, or null if the command has no session
    */
@@ -77,8 +79,9 @@ public final class PrimarySteps {
       } else if (response.hasFailedOp()) {
         session.storeResponse(response);
         if (commit.getKeep() == Keep.KEEP_RESULTS) {
-          // Transactions that keep no results are batches of Redis commands, which the balancer
-          // checks against quotas individually.
+          // Count a rejection by a storage quota in the quota's statistics. Transactions that keep
+          // no results are excluded: they are batches of Redis commands, which the balancer checks
+          // against quotas individually.
           group.quotas().countIfRefusal(response);
         }
       }
@@ -105,6 +108,8 @@ public final class PrimarySteps {
     if (!response.hasFailedOp() && commit.getPreparedCount() > 0) {
       response = mergeResults(commit, response.getResultsList());
     }
+    // Each group reports the bytes that it adds under a full storage quota, and the total is
+    // checked here.
     if (TxnQuotaCheck.hasGrowthReports(response)) {
       response = TxnQuotaCheck.check(response, subTxn.removesKey());
     }
@@ -128,7 +133,10 @@ public final class PrimarySteps {
     return response;
   }
 
-  /** Returns a rejection if the attempt may have lost its locks, and null otherwise. */
+  /**
+   * Returns a rejection if the attempt may have lost its locks through an abort or a restore from a
+   * backup, and null otherwise. A lock's number is its slot's revision when the lock was taken.
+   */
   private @Nullable CommandResult checkFence(Commit commit) {
     Attempt attempt = commit.getAttempt();
     if (decision(attempt) != null) {

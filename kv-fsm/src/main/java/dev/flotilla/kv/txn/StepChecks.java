@@ -50,6 +50,10 @@ public final class StepChecks {
     return problem != null ? problem : validate(prepare.getPart(), prepare.getKeep());
   }
 
+  /**
+   * Validates a step of a large transaction, which spans several log entries. Such a step locks
+   * keys, stages new pages of a collection, or prepares the writes.
+   */
   public static @Nullable String validate(LargeStep step) {
     int records = 0;
     for (Command op : step.getOpsList()) {
@@ -148,8 +152,8 @@ public final class StepChecks {
   }
 
   /**
-   * Returns the size limit of a step. The step itself selects the limit, so that old log entries
-   * replay with their original results.
+   * Returns the size limit of a step. The sender opts in to the higher limit with the flag {@code
+   * large}, so that old log entries replay with their original results.
    */
   static int maxBytes(Part part) {
     return part.getLarge() ? TxnLimits.MAX_BYTES : TxnLimits.LEGACY_MAX_BYTES;
@@ -196,6 +200,7 @@ public final class StepChecks {
     if (keep == Keep.KEEP_NOTHING && !operation.isReadOnly()) {
       return "a snapshot cannot write";
     }
+    // A read of "any type" accepts Redis collections as well as strings.
     Read read = command.getRead();
     if (read.getAnyType() && keep == Keep.KEEP_RESULTS) {
       return "a session cannot keep the result of a read of any type";

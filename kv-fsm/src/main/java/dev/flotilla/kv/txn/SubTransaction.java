@@ -62,7 +62,13 @@ public final class SubTransaction {
   private final List<Key> operationKeys = new ArrayList<>();
 
   private long cachedBytes;
+
+  /**
+   * The size of the stored values and parts that must be rewritten for expiry changes and partial
+   * edits. The size is limited, because a replica holds them all in memory.
+   */
   private long rewrittenBytes;
+
   private boolean inLargeTransaction;
 
   private final class Key {
@@ -218,7 +224,8 @@ public final class SubTransaction {
   /**
    * Returns a rejection that names the oldest transaction (the one with the lowest ballot) holding
    * a conflicting lock, or null if there is no conflict. Under wait-die, a coordinator may keep its
-   * locks while waiting only if it is older than all conflicting transactions.
+   * locks while waiting only if it is older than all conflicting transactions. A lock conflict
+   * shares the retryable status {@code STATUS_SLOT_MOVING} with slot migration.
    */
   @Nullable CommandResult checkLockConflicts(Predicate<KeyLock> blocks) {
     KeyLock oldest = null;
@@ -307,7 +314,9 @@ public final class SubTransaction {
 
   /**
    * Returns whether the evaluated transaction counts as removing a key, which allows it despite a
-   * full quota.
+   * full quota. {@link Deletes} states whether the transaction's deletes are in this group or
+   * another. A write that the sender has already checked against quotas ({@code passes_quota}) does
+   * not count.
    */
   boolean removesKey() {
     if (part.getDeletes() != Deletes.DELETES_HERE) {
@@ -359,8 +368,8 @@ public final class SubTransaction {
     List<Long> keyVersions = new ArrayList<>(operationKeys.size());
     for (Key key : operationKeys) {
       DataRecord record = key.state().live();
-      // An absent key may have been created and deleted in between, which only its slot's revision
-      // reveals.
+      // An absent key may have been created and deleted between two reads, which only its slot's
+      // revision reveals.
       keyVersions.add(
           record == null ? group.revision(key.slot) << 1 : record.changeRevision() << 1 | 1);
     }

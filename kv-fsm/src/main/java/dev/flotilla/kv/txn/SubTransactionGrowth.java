@@ -59,6 +59,8 @@ final class SubTransactionGrowth {
   void add(
       int op, QuotaRule rule, byte[] recordKey, @Nullable DataRecord before, PendingWrite write) {
     ByteString prefix = rule.getPrefix();
+    // Either flag implies feature level 7, from which a quota counts exact sizes or is being
+    // recounted to obtain them.
     boolean supportsGrowthReports = rule.getExactSizes() || rule.getRecounts();
     if (keepsResults && supportsGrowthReports) {
       reports.merge(prefix, new Report(op, growthOf(rule, recordKey, before, write)), Report::plus);
@@ -67,8 +69,8 @@ final class SubTransactionGrowth {
     if (!(write instanceof PendingWrite.Value(var after, var edits))) {
       return;
     }
-    // The effect of page edits on a collection's size is unknown without parsing its root, so
-    // assume growth.
+    // The effect of page edits on a collection's size is unknown without parsing the root of its
+    // B+tree, so assume growth.
     long added =
         edits.stream().allMatch(PartEdit::getDelete)
             ? QuotaLedger.addedBytes(recordKey, before, after)
@@ -79,6 +81,10 @@ final class SubTransactionGrowth {
     }
   }
 
+  /**
+   * Returns the net usage that a write adds, and whether the quota is overfull (at 1.5 times its
+   * limit).
+   */
   private static QuotaGrowth growthOf(
       QuotaRule rule, byte[] recordKey, @Nullable DataRecord before, PendingWrite write) {
     DataRecord after =

@@ -38,8 +38,13 @@ public final class TxnQueries {
 
   /**
    * Evaluates this group's part of a read-only transaction at one instant. The query may also take
-   * or release advisory key reservations ("claims" on the wire). Unless it is a single-round
-   * ("loose") read, the result has the keys' versions ("stamps"), which a second round validates.
+   * or release advisory key reservations ("claims" on the wire), and with {@code awaits_turn} fails
+   * while another transaction has priority on a key. Unless it is a single-round ("loose") read,
+   * the result has the keys' versions ("stamps"), which a second round validates.
+   *
+   * <p>The "owner", if set, is the large (multi-step) transaction that is reading, and whose own
+   * locks do not block the read. {@code KEEP_NOTHING} means read-only, with no response stored for
+   * retries.
    */
   public QueryResult snapshot(Snapshot snapshot, long nowMillis, QueryResult.Builder result) {
     if (snapshot.getEndsClaims()) {

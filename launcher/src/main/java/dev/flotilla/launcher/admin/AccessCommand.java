@@ -196,7 +196,9 @@ public final class AccessCommand implements Callable<Integer> {
         Json.object("action", "revoke-role", "user", user, "role", role));
   }
 
-  @Command(name = "grant", description = "Grants permissions to a role, creating the role if needed.")
+  @Command(
+      name = "grant",
+      description = "Grants permissions to a role, creating the role if needed.")
   int grant(
       @Mixin ClientOptions options,
       @Parameters(paramLabel = "ROLE", description = "The role's name.") String role,
@@ -208,7 +210,8 @@ public final class AccessCommand implements Callable<Integer> {
       @Option(
               names = "--write",
               paramLabel = "PREFIX",
-              description = "Allows writing keys with this prefix. Conditional writes also need --read.")
+              description =
+                  "Allows writing keys with this prefix. Conditional writes also need --read.")
           @Nullable String write,
       @Option(
               names = "--level",

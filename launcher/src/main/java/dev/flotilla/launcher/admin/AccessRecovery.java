@@ -31,6 +31,7 @@ final class AccessRecovery {
           "Add the hash of a new token there; see docs/operate/access.md.");
     }
     String token = Tokens.create(new SecureRandom());
+    // FileLayout reads the groups and their members from the cluster's configuration file.
     try (MetaConnection meta =
             new MetaConnection(FileLayout.of(cluster.config()), cluster.network());
         ClusterAccess access = new ClusterAccess(meta.store())) {

@@ -99,11 +99,17 @@ public interface ClusterCommands {
     return serving ? ExitCode.DONE : ExitCode.NO_QUORUM;
   }
 
+  /**
+   * Prints the status that a balancer reports: the groups, followed by topology changes in
+   * progress, sites (data centers), backup targets (storage locations), balancers, transaction
+   * locks, storage quotas and findings (health problems).
+   */
   private int printBalancerStatus(JsonNode status, ClusterOptions options) {
     Table table = new Table("GROUP", "KIND", "LEADER", "ADDRESS", ">TERM", ">SLOTS", "MEMBERS");
     List<String> leaderless = new ArrayList<>();
     for (JsonNode group : status.path("groups")) {
       String leader = group.path("leaderNode").asString("");
+      // A "founding" group is still being bootstrapped, and is not expected to have a leader yet.
       if (leader.isEmpty() && !group.path("state").asString("").equals("founding")) {
         leaderless.add(group.path("name").asString("?"));
       }

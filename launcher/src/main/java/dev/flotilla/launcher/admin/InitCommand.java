@@ -92,6 +92,8 @@ public final class InitCommand implements Callable<Integer> {
       // and then the empty nodes never elect a leader.
       awaitLeaders(nodes, isNew);
       if (isNew) {
+        // Wait until every node has read the layout (groups, members and slot assignment) from the
+        // metadata group.
         nodes.awaitLayout(
             new UpgradeReport(cluster.fetchView()).commonLevel(),
             "See: flotilla status" + options.cluster().argument());

@@ -57,7 +57,10 @@ public final class MembersCommand implements Callable<Integer> {
 
   @Mixin private ClusterOptions options = new ClusterOptions();
 
-  @Parameters(paramLabel = "GROUP", arity = "0..1", description = "The group, as in g1. Default: all groups.")
+  @Parameters(
+      paramLabel = "GROUP",
+      arity = "0..1",
+      description = "The group, as in g1. Default: all groups.")
   private @Nullable String group;
 
   private final Terminal terminal;
@@ -105,6 +108,10 @@ public final class MembersCommand implements Callable<Integer> {
     }
   }
 
+  /**
+   * Builds the table of members. The column PART is the member's Raft role, and HEARD is the time
+   * since the last contact with the member.
+   */
   private Table table(ClusterConfig config, List<Group> groups) {
     Table table = new Table("GROUP", "NODE", "PART", "ADDRESS", ">LAG", ">HEARD");
     for (Group each : groups) {
@@ -171,7 +178,8 @@ public final class MembersCommand implements Callable<Integer> {
   int add(
       @Mixin ClusterOptions options,
       @Mixin NewMemberOptions newMember,
-      @Parameters(index = "0", paramLabel = "GROUP", description = "The group, as in g1.") String group,
+      @Parameters(index = "0", paramLabel = "GROUP", description = "The group, as in g1.")
+          String group,
       @Parameters(index = "1", paramLabel = "NODE", description = "The new member, as in n10.")
           String node)
       throws InterruptedException {
@@ -192,7 +200,8 @@ public final class MembersCommand implements Callable<Integer> {
       footer = "  flotilla members remove g1 n3")
   int remove(
       @Mixin ClusterOptions options,
-      @Parameters(index = "0", paramLabel = "GROUP", description = "The group, as in g1.") String group,
+      @Parameters(index = "0", paramLabel = "GROUP", description = "The group, as in g1.")
+          String group,
       @Parameters(index = "1", paramLabel = "NODE", description = "The member to remove, as in n3.")
           String node)
       throws InterruptedException {
@@ -216,7 +225,8 @@ public final class MembersCommand implements Callable<Integer> {
   int replace(
       @Mixin ClusterOptions options,
       @Mixin NewMemberOptions newMember,
-      @Parameters(index = "0", paramLabel = "GROUP", description = "The group, as in g1.") String group,
+      @Parameters(index = "0", paramLabel = "GROUP", description = "The group, as in g1.")
+          String group,
       @Parameters(index = "1", paramLabel = "OLD", description = "The member to remove, as in n3.")
           String old,
       @Parameters(index = "2", paramLabel = "NEW", description = "The new member, as in n10.")

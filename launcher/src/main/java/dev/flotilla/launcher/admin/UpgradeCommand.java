@@ -56,7 +56,10 @@ public final class UpgradeCommand implements Callable<Integer> {
 
   @Mixin private ClusterOptions options = new ClusterOptions();
 
-  @Parameters(paramLabel = "finalize", arity = "0..1", description = "Raises the cluster's feature level.")
+  @Parameters(
+      paramLabel = "finalize",
+      arity = "0..1",
+      description = "Raises the cluster's feature level.")
   private @Nullable String action;
 
   @Option(names = "--force", description = "Finalizes even if a balancer runs an earlier release.")
@@ -106,8 +109,10 @@ public final class UpgradeCommand implements Callable<Integer> {
   }
 
   /**
-   * Fetches the quotas, waiting up to {@code wait} for the recount of their usage that an upgrade
-   * can trigger. Returns an empty list if the metadata group is unavailable.
+   * Fetches the storage quotas, waiting up to {@code wait} for the recount of their usage that an
+   * upgrade can trigger. If the recount finds more usage, the quota's limit is raised by that
+   * amount, which is called an allowance. Returns an empty list if the metadata group is
+   * unavailable.
    */
   private static List<QuotaStatus> fetchQuotas(ClusterConnection cluster, Duration wait)
       throws InterruptedException {
@@ -207,6 +212,7 @@ public final class UpgradeCommand implements Callable<Integer> {
         "format", node.answers() ? formatVersion(node) : null);
   }
 
+  /** Returns the format version of the node's data directory. Release 0.1 reports none. */
   private static int formatVersion(ClusterView.Node node) {
     return Math.max(Levels.V0_1, node.status().getFormat());
   }

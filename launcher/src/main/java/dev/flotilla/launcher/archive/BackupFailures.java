@@ -16,6 +16,11 @@ import java.util.Objects;
 public final class BackupFailures {
   private BackupFailures() {}
 
+  /**
+   * Translates a failure. A {@link SourceException} comes from the cluster that is being backed up,
+   * and an {@link ArchiveException} from the backup storage. The reason {@code ARCHIVED} means that
+   * an object is in a cold storage class and cannot be read immediately.
+   */
   public static CommandFailure of(IOException failure) {
     String text = toSentence(Objects.requireNonNullElse(failure.getMessage(), failure.toString()));
     return switch (failure) {

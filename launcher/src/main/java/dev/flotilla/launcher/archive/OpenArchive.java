@@ -39,6 +39,8 @@ public final class OpenArchive implements AutoCloseable {
     Retries retries =
         new Retries(
             new SystemClock(), Thread::sleep, LoggerFactory.getLogger(OpenArchive.class)::warn);
+    // WatchedTarget fails writes if the location has been emptied or replaced, as when its disk is
+    // unmounted.
     archive =
         new Archive(
             new ObjectStore(new WatchedTarget(target), encryption, retries),

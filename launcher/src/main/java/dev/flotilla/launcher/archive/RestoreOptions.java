@@ -42,7 +42,8 @@ public final class RestoreOptions {
   @Option(
       names = "--generation",
       paramLabel = "NAME",
-      description = "The generation (timeline) to restore, if several in the target contain the restore point.")
+      description =
+          "The generation (timeline) to restore, if several in the target contain the restore point.")
   private @Nullable String generation;
 
   @Option(
@@ -59,7 +60,8 @@ public final class RestoreOptions {
 
   @Option(
       names = "--partial",
-      description = "With RDB files: bootstraps the cluster even if keys are skipped or duplicated.")
+      description =
+          "With RDB files: bootstraps the cluster even if keys are skipped or duplicated.")
   private boolean partial;
 
   @Mixin private TargetOptions target = new TargetOptions();
@@ -134,7 +136,7 @@ public final class RestoreOptions {
     return goal(to, now);
   }
 
-  /** Parses the option {@code --to}. */
+  /** Parses the option {@code --to}, which selects the point in time to restore. */
   public static RestoreGoal goal(@Nullable String to, Instant now) {
     try {
       return to == null ? new RestoreGoal.NewestCut() : RestoreGoal.parse(to, now);

@@ -70,7 +70,8 @@ public final class TargetOptions {
 
   @Option(
       names = "--s3-virtual-host",
-      description = "Uses virtual-hosted-style URLs, with the bucket in the host name instead of the path.")
+      description =
+          "Uses virtual-hosted-style URLs, with the bucket in the host name instead of the path.")
   private boolean virtualHost;
 
   @Option(

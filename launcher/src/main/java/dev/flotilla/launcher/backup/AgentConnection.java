@@ -69,6 +69,9 @@ final class AgentConnection implements AutoCloseable {
                 writer,
                 new SystemClock(),
                 other -> TargetLocations.areDistinct(archive.store().canonicalLocation(), other));
+        // The target has cuts (restore points) that the cluster does not know, so the cluster's
+        // disks were rolled back. Backups continue in a new generation (a separate history within
+        // the target).
         if (session.wasRolledBack()) {
           terminal.printErr(
               "The target has cuts that this cluster does not know, as after its folders were put"

@@ -21,7 +21,9 @@ final class BackupKeyCommand {
     this.terminal = terminal;
   }
 
-  @Command(name = "create", description = "Writes a new key file. Never overwrites an existing file.")
+  @Command(
+      name = "create",
+      description = "Writes a new key file. Never overwrites an existing file.")
   int create(@Parameters(paramLabel = "FILE", description = "The key file.") Path file) {
     try {
       PluginLoader.load().createKey(file);

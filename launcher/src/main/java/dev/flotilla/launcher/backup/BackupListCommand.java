@@ -48,7 +48,10 @@ final class BackupListCommand implements Callable<Integer> {
   @Parameters(paramLabel = "TARGET", description = TargetOptions.TARGET_HELP)
   private String target = "";
 
-  @Option(names = "--generation", paramLabel = "NAME", description = "Includes only this generation (timeline).")
+  @Option(
+      names = "--generation",
+      paramLabel = "NAME",
+      description = "Includes only this generation (timeline).")
   private @Nullable String generationFilter;
 
   @Mixin private TargetOptions targetOptions = new TargetOptions();
@@ -153,6 +156,7 @@ final class BackupListCommand implements Callable<Integer> {
   }
 
   private static String damageLabel(ArchiveException damage) {
+    // An ARCHIVED object is intact, but in a cold storage class that cannot be read immediately.
     return damage.reason() == ArchiveException.Reason.ARCHIVED ? "in an archive class" : "damaged";
   }
 

@@ -95,6 +95,7 @@ final class BackupPruneCommand implements Callable<Integer> {
     String location;
     AtomicReference<Instant> cutOff = new AtomicReference<>();
     try (OpenArchive open = targetOptions.open(target)) {
+      // Fails if the target has no backups.
       var _ = open.generations(null);
       location = open.archive().store().canonicalLocation();
       try (AgentConnection connection = new AgentConnection(cluster);

@@ -70,7 +70,8 @@ final class BackupRetireCommand implements Callable<Integer> {
 
   /**
    * Returns the name under which the cluster has recorded the target. Also accepts the path or URL
-   * as it was passed to the backup commands, if exactly one recorded target matches.
+   * as it was passed to the backup commands, if exactly one recorded target matches. The recorded
+   * name of an S3 target may end with {@code " at "} and the server's URL.
    */
   private String resolveTargetName(SortedSet<String> known) throws IOException {
     if (known.contains(target)) {

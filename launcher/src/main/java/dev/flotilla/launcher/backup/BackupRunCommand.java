@@ -99,7 +99,8 @@ final class BackupRunCommand implements Callable<Integer> {
   @Option(
       names = "--spool",
       paramLabel = "DIR",
-      description = "The directory that buffers the log until it is uploaded. Default: ./flotilla-spool.")
+      description =
+          "The directory that buffers the log until it is uploaded. Default: ./flotilla-spool.")
   private Path spool = Path.of("flotilla-spool");
 
   @Option(

@@ -42,7 +42,10 @@ final class BackupVerifyCommand implements Callable<Integer> {
   @Parameters(paramLabel = "TARGET", description = TargetOptions.TARGET_HELP)
   private String target = "";
 
-  @Option(names = "--generation", paramLabel = "NAME", description = "Includes only this generation (timeline).")
+  @Option(
+      names = "--generation",
+      paramLabel = "NAME",
+      description = "Includes only this generation (timeline).")
   private @Nullable String generationFilter;
 
   @Option(

@@ -28,6 +28,8 @@ record RestorePreview(String text, Map<String, @Nullable Object> document, boole
 
   static RestorePreview of(Archive archive, List<Generation> generations) throws IOException {
     try {
+      // If a backup is damaged, the restore falls back to an earlier backup that reaches the same
+      // cut.
       RestorePoint point = DamageFallback.previewNewest(archive, generations);
       String time = Instant.ofEpochMilli(CutTime.of(point.cut())).toString();
       String backup = point.backup().getId();

@@ -38,6 +38,7 @@ public record CertificateNames(String file, CertificateIdentity identity, Set<St
   public static List<CertificateNames> all(ClusterConfig config) {
     List<CertificateNames> all = new ArrayList<>();
     config.nodes().forEach(node -> all.add(of(config, node.name())));
+    // The file's "balancer" section may describe a balancer in addition to those listed by name.
     if (ConfiguredBalancers.hasUnlisted(config)) {
       all.add(of(config, ProcessCredentials.BALANCER));
     }

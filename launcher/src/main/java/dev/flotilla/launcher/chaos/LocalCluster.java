@@ -113,6 +113,7 @@ public final class LocalCluster implements LocalNodes {
       stopGracefully(node, old.get());
     }
     SupervisorInbox inbox = new SupervisorInbox(dataDirectory, cluster.launcherPid());
+    // The process id 0 requests a new process.
     SupervisorInbox.Request start = new SupervisorInbox.Request(0, node.name());
     inbox.add(start);
     try {

@@ -225,7 +225,8 @@ public final class DataDirectory {
 
   /**
    * Returns the on-disk format versions of the nodes' directories; see {@link
-   * NodeDirectory#formatOf}.
+   * NodeDirectory#formatOf}. {@link Levels} names these versions after the releases that introduced
+   * them.
    */
   public static Set<Integer> formats(ClusterConfig config) {
     return config.nodes().stream()

@@ -57,6 +57,8 @@ public final class JvmCluster {
       BalancerInstance.DashboardOptions operator,
       FatalHandler fatalHandler)
       throws IOException {
+    // Skip the nodes that have been removed, according to the cluster topology cached in the data
+    // directories.
     List<ClusterConfig.Node> activeNodes = CurrentLayout.lastKnown(config).remainingNodes(config);
     NodeResources shared = NodeResources.create(config, activeNodes);
     Map<String, NodeInstance> nodes = new ConcurrentHashMap<>();

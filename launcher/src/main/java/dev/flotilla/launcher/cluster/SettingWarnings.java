@@ -40,10 +40,11 @@ public final class SettingWarnings {
 
   /**
    * Returns the warnings for starting nodes, including those about file settings that the cluster's
-   * recorded settings override.
+   * recorded settings override. The cluster imports the file's replica placement settings once, and
+   * then sets {@code has_file_settings}.
    *
    * @param localNodes the nodes that the caller starts, whose directories hold a cached copy of the
-   *     recorded settings
+   *     recorded settings in a {@link LayoutFile}
    */
   public static List<String> of(ClusterConfig config, List<ClusterConfig.Node> localNodes) {
     Optional<ClusterState> recorded =
@@ -86,6 +87,9 @@ public final class SettingWarnings {
     return warnings;
   }
 
+  /**
+   * Warns about nodes outside all sites, the zones (data centers) across which replicas are placed.
+   */
   private static List<String> zoneWarnings(List<ClusterConfig.Node> nodes, List<String> sites) {
     return nodes.stream()
         .filter(node -> !sites.isEmpty() && !sites.contains(node.zone()))

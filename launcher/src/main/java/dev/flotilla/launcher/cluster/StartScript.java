@@ -48,6 +48,7 @@ public final class StartScript {
    */
   public static ProcessBuilder processBuilder(List<String> command) {
     ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
+    // Lets the script skip setup that is already done, such as finding a Java runtime.
     builder.environment().put("FLOTILLA_PREPARED", "1");
     builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
     builder.environment().remove("FLOTILLA_SUPERVISED");
@@ -71,8 +72,9 @@ public final class StartScript {
   }
 
   /**
-   * Builds the JVM's AOT cache in the background, to speed up later starts. Does nothing unless the
-   * start script reported that the cache is missing.
+   * Builds the JVM's AOT cache in the background, to speed up later starts. The script's {@code
+   * rehearse} command performs the training run. Does nothing unless the start script reported that
+   * the cache is missing.
    */
   public static void buildAotCache() {
     String script = path();

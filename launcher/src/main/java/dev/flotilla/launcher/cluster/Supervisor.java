@@ -51,7 +51,10 @@ public final class Supervisor implements AutoCloseable {
   private final Terminal terminal;
   private final StopSignals signals;
   private final ProcessFile.PortProblems portProblems;
+
+  /** The requests of other processes to adopt a running process or to start a new one. */
   private final SupervisorInbox inbox;
+
   private final long startedMillis = System.currentTimeMillis();
   private final Map<String, SupervisedProcess> processes = new ConcurrentHashMap<>();
   private final ScheduledExecutorService scheduler =
@@ -61,6 +64,10 @@ public final class Supervisor implements AutoCloseable {
   private final PeriodicTask pollTask = Tasks.PROCESS.named("supervisor");
   private final PeriodicTask inboxTask = Tasks.PROCESS.named("supervisor-inbox");
   private final PeriodicTask fileWriteTask = Tasks.PROCESS.named("supervisor-file");
+
+  /**
+   * Reports this process's failing background tasks to the nodes, which show them in their status.
+   */
   private final PeriodicTask failureRelayTask = Tasks.PROCESS.named("supervisor-relay");
 
   /** The cluster configuration, including the nodes that have joined since startup. */
@@ -125,6 +132,8 @@ public final class Supervisor implements AutoCloseable {
     commands = children;
     ProcessFile.delete(directory.path()); // A child must not read the settings of an earlier run.
     PrivateDirectory.create(config.logDirectory());
+    // Skip the nodes that have been removed, according to the cluster topology cached in the data
+    // directories.
     for (ClusterConfig.Node node : CurrentLayout.lastKnown(config).remainingNodes(config)) {
       spawn(children, node.name(), Redirect.to(logFile(node.name() + ".out")));
     }

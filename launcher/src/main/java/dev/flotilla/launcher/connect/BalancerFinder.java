@@ -104,6 +104,8 @@ final class BalancerFinder {
 
   private static List<BalancerSummary> fetchRegistered(ClusterOption cluster) {
     try (ClusterConnection nodes = new ClusterConnection(cluster.config(), META_TIMEOUT, false)) {
+      // The layout (the cluster's topology) includes the feature level, the cluster-wide format
+      // version. Balancers register only from release 0.6's level on.
       if (nodes.layoutMessage().getLevel().getLevel() < Levels.V0_6) {
         return List.of();
       }

@@ -238,6 +238,8 @@ public final class ClientOptions {
         cluster.file().isPresent() ? Optional.empty() : ProcessFile.read(cluster.directory());
     if (running.isPresent()) {
       var entry = running.get().balancer();
+      // Only the addresses matter. The name, start time, version and Sentinel details are left
+      // empty.
       BalancerSummary summary =
           new BalancerSummary(
               "",

@@ -121,6 +121,8 @@ public final class ExchangeConnection implements StoreConnection, AutoCloseable 
   private BalancerService service() {
     if (resources == null) {
       resources = connect();
+      // The first request fetches the layout: the cluster's groups, slot assignment and feature
+      // level.
       connectFailure = resources.service.describe(options).join().orElse(null);
     }
     return resources.service;

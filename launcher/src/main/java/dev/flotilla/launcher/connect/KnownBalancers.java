@@ -29,6 +29,7 @@ public final class KnownBalancers {
    * responds in time.
    */
   public static BalancerRoster read(MetaStore meta, Duration timeout) {
+    // Watch the roster's keys only until their first snapshot arrives.
     CompletableFuture<MetaCopy> first = new CompletableFuture<>();
     try (MetaFollower _ = meta.follow(BalancerRoster.PREFIX, first::complete)) {
       return first
@@ -88,6 +89,10 @@ public final class KnownBalancers {
         Thread::startVirtualThread);
   }
 
+  /**
+   * Describes a balancer from the cluster file, whose start time, version and Sentinel master names
+   * are unknown.
+   */
   static BalancerSummary toSummary(NamedBalancer entry, String state) {
     String http = ConfiguredBalancers.advertised(entry.http());
     return new BalancerSummary(

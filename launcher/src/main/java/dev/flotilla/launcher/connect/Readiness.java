@@ -46,7 +46,11 @@ public record Readiness(ClusterView view, List<String> missing) {
         : String.join(". ", findings);
   }
 
-  /** Returns whether a slow machine could explain why the cluster is not ready. */
+  /**
+   * Returns whether a slow machine could explain why the cluster is not ready: a node is
+   * unresponsive, or the only severe health problems are groups that have not been seen with a
+   * leader.
+   */
   public boolean mayBeSlow() {
     return view.nodes().stream().anyMatch(node -> !node.answers())
         || view.diagnosis().findings().stream()
@@ -65,6 +69,7 @@ public record Readiness(ClusterView view, List<String> missing) {
       throws InterruptedException {
     long deadline = System.nanoTime() + timeout.toNanos();
     try (ClusterConnection cluster = new ClusterConnection(config, STATUS_TIMEOUT, false)) {
+      // Start from the groups and members that are cached in the nodes' data directories.
       cluster.setInitialLayout(CurrentLayout.lastKnown(config));
       while (true) {
         Readiness readiness = of(cluster.config(), cluster.fetchView());

@@ -68,6 +68,7 @@ public final class TopologyApi {
     return read(http.send("DELETE", path), ChangeResult.class);
   }
 
+  /** Sets a group's weight on the consistent-hash ring, which determines its share of the slots. */
   public ChangeResult setWeight(String name, int weight, ChangeOptions options) {
     String path = path(GROUPS, name) + "/weight" + query(options);
     return read(http.put(path, Json.object("weight", weight)), ChangeResult.class);
@@ -82,6 +83,7 @@ public final class TopologyApi {
         http.send("POST", path(NODES, name) + "/resume" + query(options)), ChangeResult.class);
   }
 
+  /** Prepares a node for maintenance: its leaderships move away, but it keeps its replicas. */
   public ChangeResult pauseNode(String name, ChangeOptions options) {
     return read(
         http.send("POST", path(NODES, name) + "/pause" + query(options)), ChangeResult.class);
@@ -104,6 +106,7 @@ public final class TopologyApi {
     return read(http.post(PLACEMENT + "?dry-run=" + dryRun, settings), PlacementReport.class);
   }
 
+  /** Pins a group's replicas to their nodes, except for repairs and drains, or unpins them. */
   public PlacementReport pinGroup(String name, boolean pinned, boolean dryRun) {
     String path = path(PLACEMENT + "/pinned", name) + "?dry-run=" + dryRun;
     return read(http.send(pinned ? "PUT" : "DELETE", path), PlacementReport.class);

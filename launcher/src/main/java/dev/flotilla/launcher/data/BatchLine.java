@@ -151,8 +151,9 @@ record BatchLine(
   /**
    * Formats the result of a successful operation for human readers.
    *
-   * @param withChangeRevision whether to include a read's {@code change_revision} field; false for
-   *     {@code flotilla batch}, whose output existing scripts may parse
+   * @param withChangeRevision whether to include a read's {@code change_revision} field, the
+   *     revision of the key's last change of value or TTL; false for {@code flotilla batch}, whose
+   *     output existing scripts may parse
    */
   String describe(ObjectNode result, boolean withChangeRevision) {
     int status = result.path("status").asInt(0);

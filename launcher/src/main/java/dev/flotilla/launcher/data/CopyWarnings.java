@@ -44,6 +44,10 @@ final class CopyWarnings {
         : Optional.empty();
   }
 
+  /**
+   * Returns a warning if the prefix excludes the internal key that stores the Redis function
+   * libraries.
+   */
   Optional<String> omittedFunctionsWarning(String prefix) {
     String key = StoredLibraries.KEY.toStringUtf8();
     return !key.startsWith(prefix) && hasKeys("/v1/kv" + HttpApi.query("prefix", key, "limit", 1))

@@ -22,7 +22,8 @@ import tools.jackson.databind.JsonNode;
 
 /**
  * Implements {@code flotilla du}, which shows storage usage by key prefix. The output and the HTTP
- * API use the word "folder" for a prefix that ends with {@code /} or {@code :}.
+ * API use the word "folder" for a prefix that ends with {@code /} or {@code :}. The parts of a
+ * Redis collection are the pages that store its elements.
  */
 @Command(
     name = "du",

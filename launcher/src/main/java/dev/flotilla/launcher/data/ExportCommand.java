@@ -158,6 +158,8 @@ public final class ExportCommand implements Callable<Integer> {
             explicitUrl == null ? RedisPortUrl.of(options, "--from") : explicitUrl,
             options::sslContext,
             options.token());
+    // The exchange is the balancer's low-level request protocol, used here for watches and direct
+    // reads.
     try (ExchangeConnection exchange = options.exchange()) {
       // Bypass the Redis port only without --from, because that option may name another cluster's
       // port.

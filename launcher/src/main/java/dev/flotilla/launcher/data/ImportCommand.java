@@ -88,9 +88,7 @@ public final class ImportCommand implements Callable<Integer> {
       description = "An export or an RDB file. Reads standard input if omitted or -.")
   private @Nullable Path file;
 
-  @Option(
-      names = "--if-absent",
-      description = "Skips existing keys, and reports them.")
+  @Option(names = "--if-absent", description = "Skips existing keys, and reports them.")
   private boolean ifAbsent;
 
   @Option(
@@ -123,6 +121,10 @@ public final class ImportCommand implements Callable<Integer> {
     return etcd == null ? importFile() : copyEtcd(etcd);
   }
 
+  /**
+   * Imports a file. The feature level is read through the exchange, the balancer's low-level
+   * request protocol.
+   */
   private int importFile() throws IOException, InterruptedException {
     try (FlotillaClient client = options.connect();
         ExchangeConnection exchange = options.exchange();

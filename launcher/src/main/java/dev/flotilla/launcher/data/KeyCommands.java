@@ -52,7 +52,8 @@ public interface KeyCommands {
               names = "--consistency",
               paramLabel = "LEVEL",
               defaultValue = "linearizable",
-              description = "linearizable (default), lease, or stale, which reads any replica's state.")
+              description =
+                  "linearizable (default), lease, or stale, which reads any replica's state.")
           Consistency consistency,
       @Option(names = "--raw", description = "Prints the value's bytes without a trailing newline.")
           boolean raw,
@@ -60,6 +61,8 @@ public interface KeyCommands {
     HttpApi balancer = options.client();
     Response response = balancer.send("GET", keyPath(key, "consistency", consistency));
     if (response.isAbsent()) {
+      // The user may have meant a key in the etcd API's separate keyspace, or a Redis key without
+      // its database prefix.
       Optional<String> hint = KeyspaceHint.of(balancer, key);
       // This hint costs a key scan, so skip it when the caller is a script.
       if (hint.isEmpty() && terminal().isInteractive() && !options.json()) {
@@ -81,7 +84,8 @@ public interface KeyCommands {
 
   /**
    * Builds the JSON output of a read. The value is given as text if it is UTF-8, and otherwise in
-   * Base64 under a different field name.
+   * Base64 under a different field name. Unlike the revision, the change revision also covers
+   * changes of the key's TTL.
    */
   private static Map<String, @Nullable Object> document(String key, Response response) {
     Optional<String> text = OneLine.utf8(response.body());

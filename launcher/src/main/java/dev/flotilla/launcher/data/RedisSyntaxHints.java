@@ -155,6 +155,7 @@ final class RedisSyntaxHints {
       case "GET/2" -> Optional.of(newOperation("get", key));
       case "DELETE/2", "DEL/2", "UNLINK/2" -> Optional.of(newOperation("delete", key));
       case "GETDEL/2" -> Optional.of(newOperation("delete", key).put("return_value", true));
+      // The SET options are the TTL, NX and XX.
       case "SETNX/3" -> Optional.of(put(key, third, new RedisSetOptions("", true, false)));
       case "SETEX/4", "PSETEX/4" ->
           ttl.map(time -> put(key, arguments.get(3), new RedisSetOptions(time, false, false)));

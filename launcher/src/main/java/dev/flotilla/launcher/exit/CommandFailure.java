@@ -38,6 +38,7 @@ public class CommandFailure extends RuntimeException {
     return new CommandFailure(exitCode, failure.text(), failure.advice(), failure);
   }
 
+  /** Converts the failure of an import or export. */
   public static CommandFailure of(TransferException failure) {
     int exitCode =
         switch (failure.reason()) {

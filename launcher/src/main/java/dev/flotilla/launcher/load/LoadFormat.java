@@ -57,6 +57,7 @@ final class LoadFormat {
     return number + " " + noun + (number == 1 ? "" : "s");
   }
 
+  /** Returns the warning, if any, that a report does not cover the operations of all balancers. */
   static Optional<String> warning(Terminal terminal, LoadSources sources) {
     return Optional.of(sources.warning())
         .filter(text -> !text.isEmpty())

@@ -70,6 +70,7 @@ public final class BalancerCommand implements Callable<Integer> {
       description = "Grafana's URL, for a link in the dashboard.")
   private @Nullable String grafana;
 
+  /** Whether {@code flotilla up} started this process as its child. */
   @Option(names = "--supervised", hidden = true)
   private boolean supervised;
 
@@ -109,6 +110,8 @@ public final class BalancerCommand implements Callable<Integer> {
     StopSignals signals =
         ServerStartup.begin(
             terminal, cluster, cluster.logDirectory(), overrides, log, true, supervised);
+    // A manually started balancer registers with a running "flotilla up", and stops with that
+    // process.
     Optional<SupervisorInbox> supervisorInbox =
         ServerStartup.attachToSupervisor(cluster, signals, supervised);
     ServerStartup.warnAboutTraceSettings(terminal);

@@ -47,7 +47,8 @@ public final class DemoCommand implements Callable<Integer> {
   @Option(
       names = "--base-port",
       paramLabel = "PORT",
-      description = "As in flotilla up. Default: 28080, so that it can run alongside your own cluster.")
+      description =
+          "As in flotilla up. Default: 28080, so that it can run alongside your own cluster.")
   private int basePort = 28_080;
 
   @Option(names = "--keep", description = "Keeps the data, and prints its location.")

@@ -128,7 +128,8 @@ final class LocalRestore {
   /**
    * Restores the backup into the nodes, which are starting up.
    *
-   * @param limits the size limits that the nodes run with
+   * @param limits the size limits that the nodes run with, for keys, values and a group's mailbox
+   *     (its pending requests on a node)
    * @param quiet whether to print only warnings and errors
    * @return false if the restore was cancelled
    */

@@ -77,7 +77,10 @@ public final class LogsCommand implements Callable<Integer> {
       description = "Follows new lines until Ctrl-C.")
   private boolean follow;
 
-  @Option(names = "--grep", paramLabel = "TEXT", description = "Shows only lines that contain this text.")
+  @Option(
+      names = "--grep",
+      paramLabel = "TEXT",
+      description = "Shows only lines that contain this text.")
   private String grep = "";
 
   private final Terminal terminal;

@@ -143,6 +143,7 @@ public final class NodeCommand implements Callable<Integer> {
   @Option(names = "--bootstrap", hidden = true)
   private boolean bootstrap;
 
+  /** Whether {@code flotilla up} started this process as its child. */
   @Option(names = "--supervised", hidden = true)
   private boolean supervised;
 
@@ -265,6 +266,7 @@ public final class NodeCommand implements Callable<Integer> {
     StopSignals signals =
         ServerStartup.begin(
             terminal, cluster, self.directory(), overrides, self.name(), true, supervised);
+    // A manually started node registers with a running "flotilla up", and stops with that process.
     Optional<SupervisorInbox> supervisorInbox =
         ServerStartup.attachToSupervisor(cluster, signals, supervised);
     List<ClusterConfig.Group> groupsWithoutData =
@@ -347,7 +349,8 @@ public final class NodeCommand implements Callable<Integer> {
     List<String> names = cluster.nodes().stream().map(ClusterConfig.Node::name).toList();
     return cluster
         .node(nodeName)
-        // In a plain list of peers, a node is identified by its number.
+        // If the cluster file is only a list of peers, without names, a node is identified by its
+        // number.
         .or(() -> cluster.node("n" + nodeName))
         .orElseThrow(() ->
             CommandFailure.badConfiguration(

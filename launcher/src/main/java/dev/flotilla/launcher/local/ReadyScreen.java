@@ -67,6 +67,7 @@ final class ReadyScreen {
     if (redisText != null) {
       terminal.line("Redis:     " + redisText);
     }
+    // The address of a second Redis port, for clients that accept stale reads.
     String stale = file.balancer().redisStale();
     if (stale != null) {
       terminal.line(
@@ -136,7 +137,8 @@ final class ReadyScreen {
 
   /**
    * Returns a node's groups from the live view, which is more current than {@code cluster.json}
-   * because groups can be added and removed at runtime.
+   * because groups can be added and removed at runtime. A group's "others" are the replicas that
+   * are no longer or not yet members.
    */
   private static List<String> groups(ClusterView view, int node) {
     return view.groups().stream()

@@ -125,6 +125,7 @@ public final class StartCommand implements Callable<Integer> {
     long startNanos = dependencies.poller().nanoTime();
     up.overrides(); // Fails early if an argument is not KEY=VALUE.
     DataDirectory directory = new DataDirectory(clusterOption.directory());
+    // The layout is the cluster's numbers of groups and nodes, and its ports.
     LocalLayout layout = up.layout(directory);
     Path log = directory.path().resolve("logs").resolve(OUTPUT_FILE);
     Optional<RunningLauncher> running =

@@ -91,6 +91,7 @@ public final class UpCommand implements Callable<Integer> {
 
   @Mixin private OutputOption output = new OutputOption();
 
+  /** Whether this process exits with its parent, such as {@code flotilla demo}. */
   @Option(names = "--supervised", hidden = true)
   private boolean supervised;
 
@@ -140,6 +141,8 @@ public final class UpCommand implements Callable<Integer> {
             options.processes ? "supervisor" : "flotilla",
             false,
             supervised);
+    // Groups and nodes may have changed at runtime, so use the topology cached in the nodes'
+    // directories.
     CurrentLayout known = CurrentLayout.lastKnown(config);
     ClusterConfig current = config.with(known.config().groups(), known.remainingNodes(config));
     if (!output.json()) {
@@ -330,6 +333,8 @@ public final class UpCommand implements Callable<Integer> {
             terminal, terminal.green("Ready") + " in " + formatSeconds(millis), readiness.view());
         printExamples(screen, config);
       }
+      // The training run ("rehearsal") sends a sample load, from which the JVM's AOT cache is
+      // built.
       if (AotTrainingRun.isRequested()) {
         ClusterConfig.Endpoint etcd = config.balancer().etcd();
         new AotTrainingRun(screen.balancerUrl(), etcd == null ? null : "http://" + etcd.advertise())

@@ -51,7 +51,8 @@ public final class UpOptions {
 
   @Option(
       names = "--processes",
-      description = "Runs each node and the balancer in a separate process. A process that exits is not restarted.")
+      description =
+          "Runs each node and the balancer in a separate process. A process that exits is not restarted.")
   boolean processes;
 
   @Option(

@@ -8,8 +8,7 @@ public final class CopyOptions {
   @Option(
       names = "--to",
       paramLabel = "URL",
-      description =
-          "This cluster's etcd or Redis endpoint. Default: taken from --cluster.")
+      description = "This cluster's etcd or Redis endpoint. Default: taken from --cluster.")
   private @Nullable String to;
 
   @Option(

@@ -61,7 +61,8 @@ public final class RedisExport {
 
   @Option(
       names = "--overwrite",
-      description = "Allows a destination that is not empty, and overwrites keys with the same name.")
+      description =
+          "Allows a destination that is not empty, and overwrites keys with the same name.")
   private boolean overwrite;
 
   @Option(
@@ -155,6 +156,7 @@ public final class RedisExport {
 
   private static CopyTarget checkDestination(RedisEndpoint server) {
     server.raiseStringLimit(MAX_VALUE_BYTES);
+    // SourceState only interprets the INFO reply here, so its connection number is irrelevant.
     SourceState state = new SourceState(server.info(), 0);
     // Reject a Flotilla destination: it could be the source cluster itself, and the copy deletes
     // each collection before writing it.

@@ -51,7 +51,8 @@ public final class RedisImport {
 
   @Option(
       names = "--overwrite",
-      description = "Allows copying from Redis into databases that are not empty, and overwrites keys with the same name.")
+      description =
+          "Allows copying from Redis into databases that are not empty, and overwrites keys with the same name.")
   private boolean overwrite;
 
   @Option(
@@ -110,6 +111,8 @@ public final class RedisImport {
       for (RedisShard sourceShard : shards(seed, info)) {
         RedisEndpoint source = sourceShard.server();
         source.raiseStringLimit(target.maxValueBytes());
+        // The source's INFO reply before the copy, and the sequence number of the connection that
+        // returned it.
         SourceState initialState =
             new SourceState(source.equals(seed) ? info : source.info(), source.connections());
         if (initialState.isMasterLinkDown()) {

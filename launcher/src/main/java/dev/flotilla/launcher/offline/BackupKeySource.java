@@ -121,6 +121,7 @@ public final class BackupKeySource implements KeySource {
         && name.equals(stored.name())) {
       libraries.addAll(new StoredLibraries(request -> executeRead(stored, request)).sources());
     } else {
+      // The last 0 is the line number, which only keys from a text file have.
       return new SourceKey(
           name,
           KeyType.of(record.type()),

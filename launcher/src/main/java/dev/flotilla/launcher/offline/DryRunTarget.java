@@ -36,7 +36,8 @@ public final class DryRunTarget implements KeyTarget {
 
   @Override
   public void write(SourceKey key) {
-    // The batch must not keep the values in memory.
+    // Keep only the name and type, without expiry, revision, line number or value, so that the
+    // batch does not hold the values in memory.
     batch.add(new SourceKey(key.name(), key.type(), 0, 0, 0, _ -> null));
     if (batch.size() == KEYS_PER_READ) {
       flush();

@@ -32,6 +32,7 @@ final class LibraryCatalog {
    */
   void add(ByteString code, CopyReport report) {
     try {
+      // The second argument is whether an existing library with the same name is kept.
       if (libraries.load(code, true)) {
         report.countLibrary();
       } else if (!libraries.sources().contains(code)) {
@@ -46,6 +47,7 @@ final class LibraryCatalog {
     }
   }
 
+  /** Executes a read or write of the libraries' key in memory, in place of a running cluster. */
   private KvAnswer execute(KvRequest request) {
     Command operation = LocalReads.operationOf(request);
     if (operation.hasRead()) {

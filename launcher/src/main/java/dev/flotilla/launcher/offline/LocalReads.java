@@ -15,7 +15,8 @@ import java.util.function.LongFunction;
 
 /**
  * Serves reads of a collection from local data, with the responses that a running group would give.
- * A collection is stored as a root record plus numbered parts (the pages of its B+tree).
+ * A collection is stored as a root record plus numbered parts (the pages of its B+tree). The group
+ * id and Raft term of each response are 0.
  */
 final class LocalReads {
   private LocalReads() {}

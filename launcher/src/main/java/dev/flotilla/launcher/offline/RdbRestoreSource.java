@@ -147,7 +147,7 @@ public final class RdbRestoreSource implements RestoreSource {
 
   /**
    * Checks for everything that {@link #rebuild} would reject, such as duplicate keys, without
-   * building any group.
+   * building any group. For this check, all keys are assigned to group 1 and get revision 1.
    */
   public void check(KvSettings limits, Workspace workspace, long nowMillis) throws IOException {
     String directory = workspace.createEmptyDirectory("sorted");

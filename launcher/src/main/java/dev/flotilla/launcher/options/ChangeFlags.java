@@ -15,7 +15,8 @@ public final class ChangeFlags {
 
   @Option(
       names = "--force",
-      description = "Moves slots even if clients of release 0.1 are connected, which then stop working.")
+      description =
+          "Moves slots even if clients of release 0.1 are connected, which then stop working.")
   boolean force;
 
   public ChangeOptions options() {

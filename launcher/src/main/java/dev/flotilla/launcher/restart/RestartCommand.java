@@ -210,7 +210,8 @@ public final class RestartCommand implements Callable<Integer> {
 
   @Command(
       name = "begin",
-      description = "Waits until a node may stop, reserves the restart, and transfers the node's leaderships.")
+      description =
+          "Waits until a node may stop, reserves the restart, and transfers the node's leaderships.")
   int begin(
       @Mixin RestartOptions options,
       @Option(
@@ -243,7 +244,8 @@ public final class RestartCommand implements Callable<Integer> {
 
   @Command(
       name = "end",
-      description = "Waits until the node has restarted and caught up, and releases its reservation.")
+      description =
+          "Waits until the node has restarted and caught up, and releases its reservation.")
   int end(
       @Mixin RestartOptions options,
       @Parameters(paramLabel = "NODE", description = NODE_HELP) String name)
@@ -267,7 +269,9 @@ public final class RestartCommand implements Callable<Integer> {
     return ExitCode.DONE;
   }
 
-  @Command(name = "cancel", description = "Releases a node's restart reservation without waiting for the node.")
+  @Command(
+      name = "cancel",
+      description = "Releases a node's restart reservation without waiting for the node.")
   int cancel(
       @Mixin RestartOptions options,
       @Parameters(paramLabel = "NODE", description = NODE_HELP) String name)

@@ -46,6 +46,7 @@ final class RestartConnection implements RestartSteps.Cluster, AutoCloseable {
       nodes.close();
       throw CommandFailure.noQuorum("No node answers.", "See flotilla status.");
     }
+    // FileLayout reads the groups and their members from the cluster's configuration.
     meta = new MetaConnection(FileLayout.of(nodes.config()), nodes.network());
     permit =
         new RestartPermit(

@@ -21,10 +21,10 @@ import java.util.function.Supplier;
  * The steps before and after the restart of one node, whether a rolling restart or an operator's
  * script performs the restart. The steps acquire the restart permit (a lock in the metadata group
  * that allows one restart at a time), transfer leaderships, wait for the node to catch up, and
- * release the permit.
+ * release the permit. An obstacle is a human-readable reason why a step has to wait.
  */
 final class RestartSteps {
-  /** The access to the cluster, which tests replace. */
+  /** The operations on the cluster that the steps need. Tests substitute a fake. */
   interface Cluster {
     RestartPermit permit();
 
@@ -63,6 +63,7 @@ final class RestartSteps {
    */
   static Node findNode(ClusterView view, String name) {
     return view.nodes().stream()
+        // An id of 0 means that the node's id is not known.
         .filter(node -> node.id() != 0 && node.name().equals(name))
         .findFirst()
         .orElseThrow(() ->

@@ -69,6 +69,7 @@ final class RollingRestart {
         names.isEmpty()
             ? view.nodes().stream().filter(node -> node.answers() || isMember(node, view)).toList()
             : names.stream().distinct().map(name -> RestartSteps.findNode(view, name)).toList();
+    // A node "answers" if it responded to the latest status poll.
     List<Node> unresponsive = nodes.stream().filter(node -> !node.answers()).toList();
     if (names.isEmpty() && !unresponsive.isEmpty()) {
       throw CommandFailure.noQuorum(
@@ -123,6 +124,11 @@ final class RollingRestart {
         .toList();
   }
 
+  /**
+   * Restarts the nodes in the given order.
+   *
+   * @param warmUp how long a restarted node's JVM may warm up before the next node is stopped
+   */
   void run(List<Node> nodes, Restarter restarter, Duration warmUp) throws InterruptedException {
     requireMajorities(nodes, restarter);
     for (int done = 0; done < nodes.size(); done++) {

@@ -60,9 +60,9 @@ import picocli.CommandLine.Parameters;
 /**
  * Implements {@code flotilla restore}, which bootstraps a new cluster from a backup, a snapshot or
  * Redis RDB files. The command rebuilds each group's state locally, stages it on the empty nodes as
- * a seed (the group's initial snapshot), and then bootstraps the groups from the seeds. Repeating
- * the command resumes an interrupted restore. The hidden options are used by {@code flotilla up
- * --restore}.
+ * a seed (the group's initial snapshot), and then bootstraps the groups from the seeds. A backup is
+ * normally restored to a cut, a consistent point across all groups' logs. Repeating the command
+ * resumes an interrupted restore. The hidden options are used by {@code flotilla up --restore}.
  */
 @Command(
     name = "restore",
@@ -98,7 +98,8 @@ public final class RestoreCommand implements Callable<Integer> {
 
   @Option(
       names = "--dry-run",
-      description = "Reads the backup, rebuilds the groups and shows the result. Needs no nodes, and changes none.")
+      description =
+          "Reads the backup, rebuilds the groups and shows the result. Needs no nodes, and changes none.")
   private boolean dryRun;
 
   @Option(
@@ -345,6 +346,7 @@ public final class RestoreCommand implements Callable<Integer> {
                 source.millis(),
                 restoreOptions.floor(),
                 restoreOptions.shiftTtl(),
+                // The random id of the restored cluster's new timeline.
                 new SecureRandom().nextLong(1, Long.MAX_VALUE)),
             workspace,
             progress);
@@ -363,6 +365,7 @@ public final class RestoreCommand implements Callable<Integer> {
               .formatted(String.join(", ", leaderless)),
           RETRY_ADVICE);
     }
+    // Wait until the nodes have read the groups and the slot assignment from the metadata group.
     checks.awaitLayout(level, RETRY_ADVICE);
   }
 

@@ -24,6 +24,10 @@ import org.jspecify.annotations.Nullable;
  * @param imported the import counts if the source was RDB files, or null if it was a backup
  */
 record RestoreReport(RestoredCluster cluster, @Nullable CopyReport imported) {
+  /**
+   * Returns all groups except the metadata group. A group's {@code layout()} describes its name and
+   * kind.
+   */
   private List<RestoredCluster.Group> dataGroups() {
     return cluster.groups().stream()
         .filter(group -> !group.layout().getName().equals(GroupView.META))
@@ -55,6 +59,7 @@ record RestoreReport(RestoredCluster cluster, @Nullable CopyReport imported) {
           "Expired by now: %d of these keys. With --shift-ttl, keys keep the time that they had left."
               .formatted(cluster.expiredKeys()));
     }
+    // The origin is the log position at which all restored groups start.
     long revisionFloor = cluster.origin().index();
     lines.add(
         "Revisions continue at %d.%s"

@@ -79,7 +79,8 @@ import picocli.CommandLine.Parameters;
 public final class UndeleteCommand implements Callable<Integer> {
   /**
    * RocksDB settings with a small block cache, because a sequential read gains little from caching
-   * and the client needs the memory.
+   * and the client needs the memory. The arguments are the cache size, the total and per-engine
+   * memtable sizes, and the numbers of flush and compaction threads.
    */
   private static final RocksDbResources.Options SMALL_CACHE =
       new RocksDbResources.Options(32L << 20, 16L << 20, 8L << 20, 1, 1);
@@ -90,7 +91,9 @@ public final class UndeleteCommand implements Callable<Integer> {
     VALKEY
   }
 
-  @Parameters(paramLabel = "TARGET", description = "The backup target: a directory, or s3://BUCKET/PREFIX.")
+  @Parameters(
+      paramLabel = "TARGET",
+      description = "The backup target: a directory, or s3://BUCKET/PREFIX.")
   private String location = "";
 
   @Mixin private UndeleteScope scope = new UndeleteScope();
@@ -126,9 +129,7 @@ public final class UndeleteCommand implements Callable<Integer> {
           "jsonl, rdb or valkey. Default: rdb if the file's name ends in .rdb, otherwise jsonl.")
   private @Nullable Format format;
 
-  @Option(
-      names = "--overwrite",
-      description = "Overwrites existing keys, or an existing file.")
+  @Option(names = "--overwrite", description = "Overwrites existing keys, or an existing file.")
   private boolean overwrite;
 
   @Option(
@@ -185,6 +186,8 @@ public final class UndeleteCommand implements Callable<Integer> {
   private CopyReport copyToCluster(RestoreGoal goal) throws IOException, InterruptedException {
     try (FlotillaClient client = options.connect()) {
       int featureLevel;
+      // Fetch the feature level (the cluster-wide version that enables new formats) over the
+      // balancer's low-level exchange protocol.
       try (ExchangeConnection exchange = options.exchange()) {
         featureLevel = exchange.level();
       }
@@ -276,6 +279,12 @@ public final class UndeleteCommand implements Callable<Integer> {
     return new CopyReport("not copied", terminal::printErr);
   }
 
+  /**
+   * Replays the backup up to the requested point, and copies the selected keys.
+   *
+   * @param keepStoredForm whether keys keep their revisions, and Redis function libraries are
+   *     copied as their internal key instead of as source code
+   */
   private CopyReport replayAndCopy(
       RestoreGoal goal, boolean keepStoredForm, Destination destination)
       throws IOException, InterruptedException {
@@ -286,6 +295,7 @@ public final class UndeleteCommand implements Callable<Integer> {
         OpenArchive archive = targetOptions.open(location);
         ArchiveSource source = ArchiveSource.open(archive.archive(), () -> {}, goal, generation)) {
       if (goal instanceof RestoreGoal.Time(long millis)) {
+        // Advance from the cut to the time at which the deletion of the prefix began.
         source.rollForward(millis, scope.sourcePrefix());
       }
       Instant time = Instant.ofEpochMilli(source.wallClockMillis());

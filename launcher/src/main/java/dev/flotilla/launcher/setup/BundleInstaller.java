@@ -25,6 +25,7 @@ record BundleInstaller(ServiceHost host, MachineBundle bundle) {
    * Installs the files and starts the services. A running cluster member is not restarted, because
    * its groups may need it for a quorum.
    *
+   * @param newAuthority whether to accept a bundle from a different certificate authority
    * @return the services that are still running with the previous cluster file
    */
   List<String> install(boolean behindNat, boolean newAuthority)
@@ -49,6 +50,8 @@ record BundleInstaller(ServiceHost host, MachineBundle bundle) {
     }
     boolean isChanged =
         !readInstalled(MachineBundle.CLUSTER_FILE).equals(bundle.text(MachineBundle.CLUSTER_FILE));
+    // The layout file caches the cluster's state, so only a node that has joined the cluster has
+    // one.
     boolean isMember = LayoutFile.read(host.path(bundle.machine().node().directory())).isPresent();
     writeFiles(user);
     for (String unit : services.keySet()) {

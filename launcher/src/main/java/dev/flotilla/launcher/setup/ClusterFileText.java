@@ -85,7 +85,8 @@ final class ClusterFileText {
     template.forEach((key, endpoint) -> ports.put(key, endpoint.advertise().port()));
     ports
         .keySet()
-        // The namespaces are a nested list, which the operator has to add manually.
+        // The ports of additional etcd namespaces are in a nested list, which the operator has to
+        // add manually.
         .removeIf(key -> key.startsWith("namespaces."));
     String entry = entry(name, address, ports).indent(last.group(1).length()).stripTrailing();
     return text.substring(0, last.end()) + "\n" + entry + text.substring(last.end());

@@ -127,6 +127,10 @@ record ClusterSteps(
     }
   }
 
+  /**
+   * Returns the balancers that are not ready. A ready balancer is alive and passes its readiness
+   * probe, and each of its Redis Sentinel master names has been assigned to some balancer.
+   */
   private static List<String> unreadyBalancers(
       List<ClusterMachine> machines, BalancerRoster roster) {
     List<String> ready =

@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The directory on the operator's machine in which {@code flotilla setup} keeps its state: the
- * cluster file and the subdirectories {@code tlsDirectory} and {@code bundles}. A bundle is a ZIP
- * file with the cluster file and one machine's certificates.
+ * cluster file and the subdirectories {@code tls} and {@code bundles}. A bundle is a ZIP file with
+ * the cluster file and one machine's certificates.
  */
 final class SetupDirectory {
   private static final String DEFAULT_NAME = "production";

@@ -22,7 +22,8 @@ import java.util.Map;
 
 /**
  * The {@link ServiceHost} that uses this machine's real file system, network interfaces and
- * systemd.
+ * systemd. {@code flotilla setup install} uses it to install a bundle (the machine's cluster file
+ * and certificates).
  */
 final class SystemdHost implements ServiceHost {
   private static final Duration SYSTEMCTL_TIMEOUT = Duration.ofMinutes(3);

@@ -8,7 +8,10 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Formats the list of balancers for {@code flotilla balancers} and {@code flotilla status}. */
+/**
+ * Formats the list of balancers for {@code flotilla balancers} and {@code flotilla status}. The
+ * last column shows the Redis Sentinel master names that currently point to each balancer.
+ */
 public final class BalancerTable {
   private BalancerTable() {}
 

@@ -187,7 +187,11 @@ public final class ChangeDisplay {
     return lines;
   }
 
-  /** Formats the progress, as in {@code 1200 of 4096 slots moved, 48 MiB and about 9 s left}. */
+  /**
+   * Formats the progress, as in {@code 1200 of 4096 slots moved, 48 MiB and about 9 s left}.
+   * Appends the first reason why a move is waiting or has failed, and the first pending step other
+   * than a move.
+   */
   static String line(Overview.Progress progress) {
     StringJoiner line = new StringJoiner("; ");
     String left =

@@ -50,6 +50,10 @@ public final class ClusterTable {
 
   private record Row(Group group, Member member) {}
 
+  /**
+   * Returns a row for each member of a group, and for each replica that is no longer or not yet a
+   * member ({@code others}).
+   */
   private List<Row> rows() {
     return view.groups().stream()
         .flatMap(group ->

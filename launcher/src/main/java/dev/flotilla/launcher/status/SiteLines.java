@@ -6,8 +6,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Formats the section of {@code flotilla status} about sites (data centers), including the effect
- * of losing each site.
+ * Formats the section of {@code flotilla status} about sites (data centers, identified by the
+ * nodes' zone), including the effect of losing each site. A site is listed if the placement setting
+ * {@code sites} names it; replicas are placed automatically only in listed sites.
  */
 public final class SiteLines {
   private SiteLines() {}
@@ -35,6 +36,10 @@ public final class SiteLines {
     return lines;
   }
 
+  /**
+   * Names the groups that would lose their quorum without the site, and those that could also lose
+   * writes because the site has a majority of their voters.
+   */
   private static String describeLossImpact(Site site) {
     if (site.survivesLoss()) {
       return "the cluster survives its loss";

@@ -67,13 +67,15 @@ public final class GroupsCommand implements Callable<Integer> {
       @Option(
               names = "--weight",
               paramLabel = "N",
-              description = "The group's share of the keys relative to others, from 1 to 100. Default: 1.")
+              description =
+                  "The group's share of the keys relative to others, from 1 to 100. Default: 1.")
           @Nullable Integer weight,
       @Option(
               names = "--nodes",
               paramLabel = "NODE",
               split = ",",
-              description = "The group's members. Default: the least loaded nodes, in different zones.")
+              description =
+                  "The group's members. Default: the least loaded nodes, in different zones.")
           @Nullable List<String> nodes,
       @Option(
               names = "--kind",

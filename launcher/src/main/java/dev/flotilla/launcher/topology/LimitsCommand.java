@@ -92,6 +92,10 @@ public final class LimitsCommand implements Callable<Integer> {
     return ExitCode.DONE;
   }
 
+  /**
+   * Warns if the responding balancer's configuration file sets a lower limit than the cluster-wide
+   * one.
+   */
   private void warnIfFileLimitIsLower(LimitsReport report) {
     Integer fileLimit = report.fileValueBytes();
     if (fileLimit != null && fileLimit < report.valueBytes()) {

@@ -70,6 +70,7 @@ public final class NodesCommand implements Callable<Integer> {
       HealthSummary health = node.health();
       String problem = problems.get(node.name());
       if (health != null && problem != null) {
+        // A finding is a problem that the cluster's status diagnosis has detected.
         health = health.withFinding(problem);
       }
       if (health != null && !health.reason().isEmpty()) {
@@ -122,7 +123,8 @@ public final class NodesCommand implements Callable<Integer> {
 
   @Command(
       name = "pause",
-      description = "For maintenance: transfers a node's leaderships, and keeps its replicas assigned to it.")
+      description =
+          "For maintenance: transfers a node's leaderships, and keeps its replicas assigned to it.")
   int pause(
       @Mixin ClientOptions options,
       @Mixin ChangeFlags flags,
@@ -144,6 +146,8 @@ public final class NodesCommand implements Callable<Integer> {
    */
   private static boolean isTransferringLeaderships(PlacementReport placement, String name) {
     return placement.steps().stream()
+        // The steps are the cluster's planned placement changes; those of the rule "evacuate" move
+        // leaderships off a node.
         .filter(step -> step.rule().equals("evacuate") && name.equals(step.from()))
         .anyMatch(step -> step.waitsFor().isEmpty());
   }

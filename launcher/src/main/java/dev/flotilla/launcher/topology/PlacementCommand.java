@@ -59,6 +59,7 @@ public final class PlacementCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     TopologyApi api = new TopologyApi(options.client());
+    // While placement is paused, --dry-run simulates resuming it.
     PlacementReport current = api.placement();
     return show(
         options, flags.dryRun && current.paused() ? api.pausePlacement(false, true) : current);
@@ -78,7 +79,10 @@ public final class PlacementCommand implements Callable<Integer> {
   int set(
       @Mixin ClientOptions options,
       @Mixin DryRun own,
-      @Parameters(paramLabel = "KEY=VALUE", arity = "1..*", description = "A setting, as in dead-after=5m.")
+      @Parameters(
+              paramLabel = "KEY=VALUE",
+              arity = "1..*",
+              description = "A setting, as in dead-after=5m.")
           List<String> assignments) {
     Map<String, String> settings = new LinkedHashMap<>();
     for (String assignment : assignments) {

@@ -88,8 +88,7 @@ public final class QuotasCommand implements Callable<Integer> {
           long bytes,
       @Option(
               names = "--evict",
-              description =
-                  "Evicts the least recently used keys instead of refusing writes.")
+              description = "Evicts the least recently used keys instead of refusing writes.")
           boolean evictAll,
       @Option(
               names = "--evict-volatile",
@@ -97,7 +96,9 @@ public final class QuotasCommand implements Callable<Integer> {
                   "Like --evict, but evicts only keys that have a TTL. Refuses writes if keys without a TTL fill the quota.")
           boolean onlyVolatile,
       @Option(names = "--yes", description = "Evicts without asking for confirmation.") boolean yes,
-      @Parameters(paramLabel = "PREFIX", description = "The key prefix, as in redis/1/ for Redis's database 1.")
+      @Parameters(
+              paramLabel = "PREFIX",
+              description = "The key prefix, as in redis/1/ for Redis's database 1.")
           String prefix)
       throws IOException {
     if (evictAll && onlyVolatile) {
@@ -109,8 +110,10 @@ public final class QuotasCommand implements Callable<Integer> {
     HttpApi http = options.client();
     TopologyApi api = new TopologyApi(http);
     if (evict && !yes) {
+      // This call of setQuota is a dry run.
       long used = usedBytes(http, api.setQuota(prefix, bytes, true, onlyVolatile, true), prefix);
       if (used > bytes) {
+        // The estimate assumes that eviction reduces the usage to 90% of the limit.
         confirm(options, prefix, used, used - (bytes - bytes / 10), onlyVolatile);
       }
     }
@@ -119,6 +122,7 @@ public final class QuotasCommand implements Callable<Integer> {
     if (prefix.endsWith("*")) {
       terminal.printErr("warning: a prefix is no pattern, so its * stands for itself.");
     } else if (!options.json()) {
+      // The user may have omitted the prefix redis/N/, under which Redis keys are stored.
       DatabaseHint.ofPrefix(http, prefix).ifPresent(hint -> terminal.printErr("note: " + hint));
     }
     return ExitCode.DONE;

@@ -144,7 +144,10 @@ public final class AccessChanges {
     };
   }
 
-  /** Creates the role, or adds its permissions to an existing role of the same name. */
+  /**
+   * Creates the role, or adds its key permissions to an existing role of the same name. The role's
+   * privilege level for cluster operations is replaced if {@code additions} specifies one.
+   */
   public static UnaryOperator<AccessTable> extendRole(Role additions) {
     return table -> {
       require(!additions.getName().isEmpty(), Reason.NO_ROLE_NAME);

@@ -24,7 +24,10 @@ import org.jspecify.annotations.Nullable;
  * of all protocols. An admitted request gets a {@link Permit}. Thread-safe.
  */
 public final class AdmissionControl {
-  /** Requests and values up to this size are limited by their number only. */
+  /**
+   * Requests and values up to this size reserve no memory. Only the number of requests in flight
+   * limits them.
+   */
   public static final int SMALL_BYTES = KvRequest.INLINE_BYTES;
 
   /** The minimum memory quota per caller. It fits the largest request of any protocol. */
@@ -75,7 +78,10 @@ public final class AdmissionControl {
 
   private volatile boolean knowsValueLimit;
 
-  /** Usage by caller name, kept while it has connections or rate state. Guarded by itself. */
+  /**
+   * Each caller's resource usage by name, kept while the caller has connections or rate limiter
+   * state. Guarded by the map's own lock.
+   */
   private final Map<String, Usage> usages = new HashMap<>();
 
   /** When idle usages were last removed. Guarded by {@link #usages}. */
@@ -95,6 +101,7 @@ public final class AdmissionControl {
     this.maxValueBytes = limits.maxValueBytes();
     this.knowsValueLimit = !limits.followsCluster();
     this.requests = new RequestBudget(limits.maxOperations());
+    // A payload is in memory twice (COPIES): as received and as forwarded.
     this.memory = new MemoryBudget(limits.maxMemoryBytes(), Permit.COPIES * MIN_SHARE_BYTES);
     this.watchMemory = new MemoryBudget(limits.maxMemoryBytes(), Permit.COPIES * MIN_SHARE_BYTES);
     long largeBytes = Math.clamp(limits.maxMemoryBytes(), MIN_SHARE_BYTES, MAX_LARGE_BYTES);
@@ -139,7 +146,7 @@ public final class AdmissionControl {
     }
   }
 
-  /** Memory of large requests and responses in flight, and of watches. */
+  /** Returns the memory used by large requests and responses in flight, and by watches. */
   public long memoryBytes() {
     return memory.usedBytes() + watchMemory.usedBytes() + largeMemory.usedBytes();
   }
@@ -224,6 +231,7 @@ public final class AdmissionControl {
           scan.range().start().size() <= limits.maxKeyBytes()
               ? null
               : refused(FailureCode.TOO_LARGE, "the range begins after a key that is too long");
+      // These requests carry no key or value to validate.
       case KvRequest.Probe _, KvRequest.Sizes _, KvRequest.Count _, KvRequest.DueKeys _ -> null;
       case KvRequest.Txn _ ->
           refused(FailureCode.BAD_REQUEST, "a transaction cannot be a part of another request");
@@ -267,6 +275,9 @@ public final class AdmissionControl {
     return refused(FailureCode.UNAVAILABLE, "the audit log cannot be written");
   }
 
+  /**
+   * Returns a rejection. Its group and term are 0, because the request has not reached any group.
+   */
   static KvAnswer.Failed refused(FailureCode code, String message) {
     return new KvAnswer.Failed(0, 0, code, OutcomeCode.NOT_APPLIED, message);
   }

@@ -87,7 +87,10 @@ public final class AuditTrail implements AutoCloseable {
   private final Sink sink;
   private final BlockingQueue<String> lines = new ArrayBlockingQueue<>(MAX_QUEUED_LINES);
   private final Counter dropped;
+
+  /** Rate-limits the records of mass deletions, and periodically summarizes the suppressed ones. */
   private final DeletionLogLimiter deletions;
+
   private final Thread writer = Thread.ofVirtual().name("audit").unstarted(this::writeAll);
   private final PeriodicTask writeTask = Tasks.PROCESS.named("audit-log");
   private volatile boolean failing;
@@ -178,6 +181,7 @@ public final class AuditTrail implements AutoCloseable {
     if (mustRejectActions()) {
       return false;
     }
+    // Record a time just before the deletion, to which a point-in-time restore can return.
     long atMillis = MassDeletions.restorePoint(System.currentTimeMillis());
     deletions.add(deletion.setAtMillis(atMillis).setCaller(caller.name()).build());
     return true;

@@ -44,6 +44,10 @@ public final class Permit implements AutoCloseable {
   private final MemoryReservation bodyMemory;
   private final MemoryReservation watchMemory;
   private final MemoryReservation largeResponses;
+
+  /**
+   * This permit's hold on the balancer-wide lock that lets only one large response grow at a time.
+   */
   private final MemoryReservation growthLock;
 
   /**
@@ -228,6 +232,11 @@ public final class Permit implements AutoCloseable {
         authorize(request), request, options, timedOptions -> send(request, timedOptions));
   }
 
+  /**
+   * Sends a request. A write without a custom timeout or sequence number may share a Raft command
+   * with other callers' writes. The latency timer is passed as the retry policy, through which the
+   * router reports waits and retries.
+   */
   private CompletableFuture<KvAnswer> send(KvRequest request, CallOptions options) {
     return request instanceof KvRequest.Write write
             && options.timeoutNanos() == 0
@@ -374,7 +383,8 @@ public final class Permit implements AutoCloseable {
 
   /** Authorises a keyspace request. Returns the refusal, or null if allowed. */
   public KvAnswer.@Nullable Failed authorize(MvccRequest request) {
-    // Compaction is an administrative action, so it is always checked and audited.
+    // Compacting the history and advancing the store's revision are administrative actions, so they
+    // are always checked and audited.
     boolean audited =
         request instanceof MvccRequest.Execute write
             ? write.command().hasCompact()
@@ -430,7 +440,9 @@ public final class Permit implements AutoCloseable {
         RequiredAccess.delete(keys, revealsKeys), audit().logsOperations(true), true);
   }
 
-  /** Authorizes and audits the first step of a delete by prefix. */
+  /**
+   * Authorises and audits the start of a delete by prefix. Returns the refusal, or null if allowed.
+   */
   public KvAnswer.@Nullable Failed beginDelete(KeyInterval keys, boolean revealsKeys) {
     KvAnswer.Failed refused = authorizeDelete(keys, revealsKeys);
     return refused != null || audit().logMassDeletion(caller, MassDeletions.ofPrefix(keys))
@@ -491,8 +503,8 @@ public final class Permit implements AutoCloseable {
   }
 
   /**
-   * What the caller may do now. Calls that stay open must ask before each event: a user can be
-   * removed, and a credential can be revoked or expire.
+   * Returns the caller's current permissions. Long-lived calls must check them before each event,
+   * because a user can be removed, and a credential can be revoked or expire.
    */
   public Permissions permissions() {
     return caller.permissions(admission.access().rules());

@@ -168,6 +168,8 @@ record RequiredAccess(String name, Privilege level, List<KeyRangeAccess> uses) {
       // A lease's keys must first be read from the group, so they are checked separately.
       case TXN, GRANT_LEASE, REVOKE_LEASE, RENEW_LEASES -> Privilege.USER;
       case COMPACT -> Privilege.OPERATE;
+      // Advances the store's revision, so that data copied from another etcd store continues above
+      // that store's revisions.
       case RAISE_REVISION -> Privilege.ADMIN;
       case CONFIGURE, TICK, OP_NOT_SET -> throw new IllegalArgumentException("an internal command");
     };

@@ -35,7 +35,12 @@ public final class TrackedOperation implements OperationRecord {
   private final long startNanos = System.nanoTime();
   private final PhaseTimer timer;
 
+  /**
+   * The id of the etcd group that stores the keys, or {@code SHARDED} for hash-sharded keys, or
+   * {@code SHARDED_RANGE} for a range of those.
+   */
   private int keyspace = SHARDED;
+
   private List<ByteString> keys = List.of();
   private long receivedBytes;
   private boolean wantsValue;
@@ -278,6 +283,7 @@ public final class TrackedOperation implements OperationRecord {
     return TimeSpent.of(timer, nanos(), endNanos);
   }
 
+  /** Returns the request's opaque context, such as its trace context. */
   @Override
   public @Nullable Object context() {
     return permit.context();

@@ -31,6 +31,7 @@ record TxnAdmission(AdmissionControl admission, Caller caller, KvRequest.Txn txn
       RequiredAccess operation = needed.get(i);
       if (!operation.isPermitted(granted)) {
         admission.audit().logDenial(caller, operation.name(), operation.keys());
+        // The group and term are 0, because the transaction has not reached any group.
         return new KvAnswer.OpFailed(
             0,
             0,

@@ -25,7 +25,8 @@ import java.util.concurrent.CompletableFuture;
  * Serves {@code POST /v1/kv:batch}, which takes up to 1,000 independent operations. The operations
  * run concurrently in no particular order, and each has its own status. With {@code X-Client-Id},
  * they are deduplicated by consecutive sequence numbers that start at {@code X-Request-Seq}.
- * Without that header, the router combines the writes that start together.
+ * Without that header, the router combines writes that start together into shared Raft commands.
+ * Each running operation holds a child of the batch's admission permit.
  *
  * <p>Results are streamed, so a batch needs memory for only a few of its values, and a caller that
  * reads slowly delays its own operations. If the caller disconnects, operations that have not

@@ -93,7 +93,8 @@ final class ConditionalWrite {
 
   /**
    * Returns the options of an attempt. Each attempt is a different command with the same sequence
-   * number, so it gets a separate client id for deduplication.
+   * number, so it gets a separate client id for deduplication: the attempt number is added to the
+   * low half of the 128-bit id.
    */
   private CallOptions options(int number, long timeoutNanos) {
     CallerIdentity caller = options.identity();

@@ -121,6 +121,8 @@ final class FormApi {
     }
     requireText(key, "key");
     if (get) {
+      // A value above INLINE_BYTES is fetched by a second read, after memory has been reserved for
+      // it.
       return KvRequest.Read.ofValue(key, KvRequest.INLINE_BYTES, Consistency.LINEARIZABLE);
     }
     if (delete) {

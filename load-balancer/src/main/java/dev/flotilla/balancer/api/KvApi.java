@@ -26,7 +26,8 @@ import java.util.function.Function;
 
 /**
  * Serves the HTTP operations on a single key, {@code /v1/kv/KEY}. Values are raw bytes, and
- * revisions are exposed as ETags.
+ * revisions are exposed as ETags. A key's change revision, unlike its revision, also advances when
+ * only the expiry changes.
  */
 final class KvApi {
   private static final String OCTETS = "application/octet-stream";
@@ -39,6 +40,7 @@ final class KvApi {
     this.calls = calls;
   }
 
+  /** Returns the routes. The third argument of each is the maximum size of the request body. */
   List<Route> routes() {
     return List.of(
         Route.data("PUT", PATH, calls.admission().limits().maxValueBytes(), this::put),
@@ -200,6 +202,8 @@ final class KvApi {
             .map(KvApi::consistency)
             .orElse(Consistency.LINEARIZABLE);
     Preconditions conditions = Preconditions.ofRead(request);
+    // A value above INLINE_BYTES is fetched by a second read, after memory has been reserved for
+    // it.
     KvRequest.Read get =
         KvRequest.Read.ofValue(key, head ? 0 : KvRequest.INLINE_BYTES, consistency);
     CallOptions options = CallHeaders.parse(request);

@@ -45,6 +45,11 @@ enum OperationParser {
 
   static final int MAX_BYTES = 8 << 20;
   private static final int MAX_OPERATIONS = TxnLimits.MAX_PUBLIC_OPS;
+
+  /**
+   * The field for a condition on a key's change revision, which advances when the value or the
+   * expiry changes.
+   */
   private static final String CHANGE_REVISION = "if_change_revision";
 
   /**

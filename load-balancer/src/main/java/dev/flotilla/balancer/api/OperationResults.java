@@ -10,7 +10,12 @@ import dev.flotilla.client.routing.request.KvAnswer;
 final class OperationResults {
   private OperationResults() {}
 
-  /** Appends the fields of an operation that was applied, each after a comma. */
+  /**
+   * Appends the fields of an operation that was applied, each after a comma. The change revision is
+   * the revision of the last change to the key's value or expiry.
+   *
+   * @param isAdd whether the operation incremented a counter, whose new value is then appended
+   */
   static void appendApplied(JsonBytes json, KvAnswer answer, boolean isAdd) {
     if (!(answer instanceof KvAnswer.Absent)) {
       json.raw(",\"revision\":").number(KvCalls.revision(answer));

@@ -62,6 +62,7 @@ final class PrefixDeleteApi {
     }
     calls.check(new KvRequest.Scan(range, 1, false));
     // A returned cursor reveals part of a remaining key, so a limit also requires read permission.
+    // Later pages of a paged deletion are authorized, but not audited as a new mass deletion.
     KvAnswer.Failed refused =
         range.equals(prefix) || limit.isEmpty()
             ? request.permit().beginDelete(prefix, limit.isPresent())
@@ -132,8 +133,8 @@ final class PrefixDeleteApi {
     }
 
     /**
-     * Starts the next step. Steps are linked by callbacks, because a chain of futures would grow
-     * with the number of steps.
+     * Deletes the next page of keys. Without a limit, the following page is listed meanwhile. Pages
+     * are linked by callbacks, because a chain of futures would grow with their number.
      */
     void continueAfter(Progress before) {
       CallOptions options = new CallOptions(timeoutNanos, null);

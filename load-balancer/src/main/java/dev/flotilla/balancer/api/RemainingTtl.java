@@ -52,6 +52,7 @@ final class RemainingTtl {
       return CompletableFuture.completedFuture(
           answer instanceof KvAnswer.Found found ? of(found) : OptionalLong.empty());
     }
+    // ADD increments a counter, and applies its TTL only if it creates the key.
     boolean added = answer instanceof KvAnswer.Written && write.message().hasAdd();
     if (added && answer instanceof KvAnswer.Written written && !written.existed()) {
       return CompletableFuture.completedFuture(OptionalLong.of(ttlMillis(write.message())));

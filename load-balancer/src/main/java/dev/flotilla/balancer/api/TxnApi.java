@@ -103,6 +103,7 @@ final class TxnApi {
       JsonBytes json, KvRequest.Txn txn, KvAnswer.Committed committed, int index) {
     Command op = txn.ops().get(index);
     json.raw(index == 0 ? "{\"status\":" : ",{\"status\":");
+    // A check only tests a condition, so it has no result.
     if (op.hasCheck()) {
       json.raw("200}");
       return;
@@ -110,6 +111,8 @@ final class TxnApi {
     KvAnswer answer = committed.answer(index, op);
     json.number(KvCalls.status(CommandOperation.of(op).createsKey(), answer));
     OperationResults.appendApplied(json, answer, op.hasAdd());
+    // The change revision is that of the last change to the key's value or expiry, and 0 for an
+    // absent key.
     if (answer instanceof KvAnswer.Absent) {
       json.raw(",\"change_revision\":0");
     } else if (answer instanceof KvAnswer.Found found) {

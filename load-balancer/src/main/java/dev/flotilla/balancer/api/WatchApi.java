@@ -109,6 +109,7 @@ final class WatchApi {
         json.raw(separator).raw(deleted ? "{\"type\":\"delete\"," : "{\"type\":\"put\",");
         json.bytes("key", event.getKv().getKey());
         json.raw(",\"revision\":").number(event.getKv().getVersion());
+        // A nonzero type denotes a Redis collection, whose events carry no value.
         if (event.getValueType() != 0) {
           json.raw(",\"value_type\":").string(ValueTypes.name(ValueTypes.of(event.getValueType())));
         } else if (!deleted) {
@@ -132,6 +133,10 @@ final class WatchApi {
       body.write(utf8("event: position\nid: " + position + "\ndata: {\"changes\":[]}\n\n"));
     }
 
+    /**
+     * Notifies the client that changes before this position are lost, so it must list the keys
+     * again.
+     */
     @Override
     public void missed(WatchPosition position) {
       body.write(utf8("event: missed\nid: " + position + "\ndata: {}\n\n"));

@@ -38,6 +38,7 @@ public final class Writes {
     return new Write(Command.newBuilder().setDelete(delete));
   }
 
+  /** Builds a write that gives a key a new TTL. */
   public static Write touch(byte[] key, Condition condition, long ttlMillis, boolean returnValue) {
     Touch.Builder touch =
         Touch.newBuilder()

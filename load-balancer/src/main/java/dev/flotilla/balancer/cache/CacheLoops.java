@@ -69,6 +69,10 @@ public final class CacheLoops implements ReadCaches, AutoCloseable {
     }
   }
 
+  /**
+   * Opens node connections for one loop, whose addresses follow the layout (the groups and their
+   * members).
+   */
   private NodeConnections connect(Router router, Network network) {
     GrpcConnections connections =
         new GrpcConnections(

@@ -8,7 +8,7 @@ import java.util.concurrent.atomic.LongAdder;
 
 /**
  * The combined metrics of a balancer's read caches. A roll call is the quorum check by which a
- * cache confirms a group's leader and learns which keys were invalidated.
+ * cache confirms a group's leader, learns which keys were invalidated, and fetches missing records.
  */
 public final class CacheMetrics implements CacheEvents {
   private final LongAdder rollCalls;

@@ -192,6 +192,8 @@ public final class KvCalls {
           KvAnswer.DueKeys _,
           KvAnswer.Failed _ ->
           0;
+      // These are outcomes of whole transactions. KeyReserved reports a conflict with an older
+      // batch of commands.
       case KvAnswer.Committed _, KvAnswer.OpFailed _, KvAnswer.KeyReserved _ -> 0;
     };
   }

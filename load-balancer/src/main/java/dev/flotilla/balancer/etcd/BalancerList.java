@@ -74,6 +74,7 @@ public final class BalancerList implements AutoCloseable {
     return MetaStore.of(groups, service, environment)
         .map(keys -> {
           int metaId = groups.stream().filter(GroupView::isMeta).findFirst().orElseThrow().id();
+          // The etcd cluster and member ids are 0, because no client sees this store's responses.
           EtcdStore meta = new EtcdStore(service, metaId, new EtcdIdentity(0, 0, clientUrl));
           BalancerList list = new BalancerList(meta, keys, group, clientUrl, environment.timer());
           list.refreshRegistration();

@@ -69,6 +69,8 @@ final class EtcdCallRecorder {
               operation.end(OperationOutcome.OK, "", sizeOf(answer));
             } else {
               Status.Code code = EtcdErrors.statusOf(error).getCode();
+              // A rejection by admission control, such as a rate limit, counts as the client's
+              // fault.
               boolean isServerFault =
                   SERVER_FAULTS.contains(code) && !call.permit().wasLastRefused();
               operation.end(

@@ -93,13 +93,17 @@ final class EtcdErrors {
       case STATUS_FUTURE_REVISION ->
           error(Status.OUT_OF_RANGE, "mvcc: required revision is a future revision");
       case STATUS_INVALID -> error(Status.INVALID_ARGUMENT, message);
+      // The client session that deduplicates retries has expired, so the outcome is unknown.
       case STATUS_SESSION_EXPIRED -> timedOut();
       case STATUS_OK, STATUS_UNSPECIFIED, UNRECOGNIZED ->
           error(Status.INTERNAL, "the store answered with the status " + status);
     };
   }
 
-  /** The error for a command that failed or has an unknown outcome. */
+  /**
+   * Returns the error for a command that failed or has an unknown outcome. UNAVAILABLE is the code
+   * with which a leader whose disk is full rejects a command.
+   */
   static StatusRuntimeException ofCommand(KvAnswer.Failed failed) {
     if (failed.outcome().isUnknown()) {
       return timedOut();

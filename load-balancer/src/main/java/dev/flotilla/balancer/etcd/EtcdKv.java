@@ -29,7 +29,11 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 
-/** etcd's KV service: reads, writes, transactions and compaction. */
+/**
+ * Implements etcd's KV service: reads, writes, transactions and compaction.
+ *
+ * @param feed the shared reader of the group's history, which serves all watches
+ */
 record EtcdKv(EtcdStore store, EventFeed feed, HostCluster cluster, SpaceReclaimer reclaimer) {
 
   /**
@@ -161,6 +165,7 @@ record EtcdKv(EtcdStore store, EventFeed feed, HostCluster cluster, SpaceReclaim
             && !anyOperation(
                 txn, op -> op.hasRequestRange() && !op.getRequestRange().getSerializable());
     MvccRequest.Read request =
+        // The last two arguments are the minimum log index and whether the response may be large.
         new MvccRequest.Read(
             store.group(),
             Query.newBuilder().setTxn(txn).build(),
@@ -207,6 +212,7 @@ record EtcdKv(EtcdStore store, EventFeed feed, HostCluster cluster, SpaceReclaim
 
   private CompletableFuture<CompactionResponse> compact(CompactionRequest request, EtcdCall call) {
     Compact.Builder compact = Compact.newBuilder().setRevision(request.getRevision());
+    // Let the feed read the events first, so that up-to-date watches lose none to the compaction.
     return feed.awaitRevision(request.getRevision())
         .thenCompose(_ -> store.execute(Command.newBuilder().setCompact(compact).build(), call))
         .thenCompose(answer ->

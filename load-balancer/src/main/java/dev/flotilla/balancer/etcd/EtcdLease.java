@@ -28,7 +28,10 @@ final class EtcdLease {
   private static final int PAGE_BYTES = 64 << 10;
 
   private final EtcdStore store;
+
+  /** The registry of long-lived calls, such as keep-alive streams. */
   private final OpenCalls calls;
+
   private final LeaseRenewals renewals;
 
   EtcdLease(OpenCalls calls) {

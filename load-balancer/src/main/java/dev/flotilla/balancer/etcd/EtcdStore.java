@@ -26,6 +26,10 @@ record EtcdStore(MvccService service, int group, EtcdIdentity identity) {
   /** The maximum size of a request, which is the same as in etcd. */
   static final int MAX_REQUEST_BYTES = 3 << 19;
 
+  /**
+   * The query for a group's revision, size and hash. The flag declares that the caller handles slot
+   * migrations (moves), which a group with sharded keys may require.
+   */
   private static final Query STATE =
       Query.newBuilder().setState(GetState.newBuilder().setFollowsMoves(true)).build();
 
@@ -100,7 +104,7 @@ record EtcdStore(MvccService service, int group, EtcdIdentity identity) {
         });
   }
 
-  /** Reads linearizably. */
+  /** Reads linearizably, without a minimum log index and expecting a small response. */
   CompletableFuture<MvccAnswer.Read> read(Query query, CallOptions options) {
     return read(new MvccRequest.Read(group, query, Consistency.LINEARIZABLE, 0, false), options);
   }

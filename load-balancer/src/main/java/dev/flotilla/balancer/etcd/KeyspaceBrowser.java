@@ -64,6 +64,7 @@ public final class KeyspaceBrowser {
 
   public KeyspaceBrowser(MvccService service, int group, Permit permit) {
     this.store = new EtcdStore(service, group, EtcdIdentity.of("", group, ""));
+    // The call has no deadline, and fails instead of waiting while there is no leader.
     this.call = new EtcdCall(permit, null, true);
   }
 

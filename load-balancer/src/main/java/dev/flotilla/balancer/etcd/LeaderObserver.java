@@ -17,9 +17,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Serves etcd's {@code Election.Observe} call, which streams the current leader and then every
- * change of the leader or its value. The observer watches the leader's key. When that key is
- * deleted, it reads the leader at the revision of the deletion, so no leader is skipped. State is
- * confined to the event loop.
+ * change of the leader or its value. The observer watches the leader's key through the feed, the
+ * shared reader of the group's history. When that key is deleted, the observer reads the leader at
+ * the revision of the deletion, so no leader is skipped. State is confined to the event loop.
  */
 final class LeaderObserver extends OpenCall<LeaderResponse> {
   private final ByteString name;
@@ -46,7 +46,7 @@ final class LeaderObserver extends OpenCall<LeaderResponse> {
    * @param revision the revision at which to read, or 0 for the current one
    */
   private void readLeader(long revision) {
-    // Reads the state first, so that the range read is at least as recent.
+    // Reads the store's current revision first, so that the range read is at least as recent.
     store
         .state(call.options())
         .thenCompose(storeState ->

@@ -125,6 +125,7 @@ final class LockWaiter<A> extends OpenCall<A> {
 
   private void write(TxnRequest txn) {
     // Authorised only once: a permission revoked later must not hide the first attempt's outcome.
+    // The client session then assigns a sequence number, so that retries take effect only once.
     loop.whenDone(
         store.authorise(Command.newBuilder().setTxn(txn).build(), call),
         (_, error) -> {
@@ -205,6 +206,10 @@ final class LockWaiter<A> extends OpenCall<A> {
         });
   }
 
+  /**
+   * Watches a key through the shared feed of the group's events, and rechecks the lock's queue when
+   * the key is deleted.
+   */
   private void awaitDelete(ByteString awaited, long from, MvccAnswer.Read storeState) {
     Watcher watcher =
         new Watcher(KeyInterval.ofKey(awaited), false, from) {

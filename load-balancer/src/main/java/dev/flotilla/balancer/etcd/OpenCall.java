@@ -12,7 +12,10 @@ import io.grpc.stub.StreamObserver;
  */
 abstract class OpenCall<A> {
   final EtcdStore store;
+
+  /** The shared reader of the group's history, which serves all watches. */
   final EventFeed feed;
+
   final TaskLoop loop;
   final EtcdCall call;
   final ServerCallStreamObserver<A> client;

@@ -25,7 +25,10 @@ final class OpenCalls {
   private static final int MAX_TIMEOUTS = 3;
 
   final EtcdStore store;
+
+  /** The shared reader of the group's history, which serves all watches. */
   final EventFeed feed;
+
   final TaskLoop loop;
   private final Set<OpenCall<?>> calls = new LinkedHashSet<>();
   private final PeriodicTask ticks;

@@ -134,6 +134,7 @@ final class SnapshotCalls implements AutoCloseable {
             EtcdSnapshotHeader.newBuilder()
                 .setCluster(cluster)
                 .setGroupName(host.groupName())
+                // The feature level is the cluster-wide version that enables new formats.
                 .setLevel(host.featureLevel())
                 .setTakenMillis(System.currentTimeMillis())
                 .setCheckpoint(checkpoint.description())

@@ -21,6 +21,10 @@ record SpaceReclaimer(EtcdStore store, HostCluster cluster, Timer timer) {
   /** Limits the wait to ten minutes. The group continues the work after the call has timed out. */
   private static final int MAX_POLLS = 12_000;
 
+  /**
+   * The command that makes a group reclaim disk space. The flag is carried by a tick, an entry that
+   * otherwise only advances the group's clock.
+   */
   private static final Command RECLAIM =
       Command.newBuilder().setTick(Tick.newBuilder().setReclaimSpace(true)).build();
 

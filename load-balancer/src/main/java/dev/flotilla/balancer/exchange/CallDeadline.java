@@ -2,7 +2,10 @@ package dev.flotilla.balancer.exchange;
 
 import dev.flotilla.client.routing.CallOptions;
 
-/** The deadline of a call whose steps share one timeout. */
+/**
+ * The deadline of a client's call, which may need several consecutive steps such as a wait for
+ * memory and a read. All steps share one timeout.
+ */
 record CallDeadline(CallOptions options, long startNanos) {
   static CallDeadline startNow(CallOptions options) {
     return new CallDeadline(options, System.nanoTime());

@@ -31,9 +31,9 @@ record ExchangeCalls(
     KvService service, MergingScan scanner, ExchangeKeyspaces keyspaces, ExchangeWatches watches) {
 
   /**
-   * The highest revision that a caller may restore without permission to write all keys. Revisions
-   * are counted per slot, so restoring one also raises the future revisions of other users' keys.
-   * This limit leaves headroom below 2^53.
+   * The highest revision that an import may assign to a key (restore) without permission to write
+   * all keys. Revisions are counted per slot, so restoring one also raises the future revisions of
+   * other users' keys. This limit leaves headroom below 2^53.
    */
   private static final long MAX_RESTORED_REVISION = 1L << 52;
 
@@ -105,6 +105,10 @@ record ExchangeCalls(
     }
   }
 
+  /**
+   * Authorizes and audits a delete by prefix, which the client then performs with scans and
+   * deletes.
+   */
   private static CompletableFuture<Answer.Builder> beginDeletion(KeyInterval keys, Permit permit) {
     // A caller who may not read the keys is rejected later, by the deletion's first scan.
     KvAnswer.Failed refused =
@@ -114,6 +118,10 @@ record ExchangeCalls(
         : refuse(refused.code(), refused.message());
   }
 
+  /**
+   * Returns the layout (the groups, their members and the slot assignment), the caller's user name,
+   * and a flag that this balancer supports watches on key names without values.
+   */
   private Answer.Builder describe(Permit permit) {
     return Answer.newBuilder()
         .setDescription(

@@ -118,6 +118,7 @@ record ExchangeKeyspaces(KvService kvService, MvccService service) {
       return events(
           requireKeyspace(call.getGroup()), query.getEvents(), call.getMinIndex(), permit, options);
     }
+    // A state query returns the group's current revision, size and hash.
     if (!query.hasState()) {
       throw new IllegalArgumentException("an exchange does not take this query");
     }

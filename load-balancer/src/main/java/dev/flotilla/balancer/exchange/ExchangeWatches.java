@@ -91,6 +91,8 @@ record ExchangeWatches(KeyFeeds feeds) {
     } else if (!request.permit().countAs(RequestKind.WAITING)) {
       throw HttpProblem.overloaded("too many watches are open");
     } else {
+      // The filter NOTES omits values, and includes expiry changes and change notes (see
+      // withoutNotes).
       KeyWatch watch =
           call.getNamesOnly()
               ? feeds.watch(keys, Optional.of(from), EventFilter.NOTES, updates)
@@ -98,6 +100,7 @@ record ExchangeWatches(KeyFeeds feeds) {
       body.onReady(watch::resume);
       request.onDisconnect(watch::close);
       watch.start();
+      // The client may request a progress update as soon as the watch reaches a given position.
       WatchPosition.parse(call.getAwaitedPosition()).ifPresent(watch::reportAt);
     }
     return unbuffered().chunks(CallFormat.CONTENT_TYPE, body);
@@ -188,6 +191,8 @@ record ExchangeWatches(KeyFeeds feeds) {
     private static List<Event> withoutNotes(List<Event> changes) {
       List<Event> stripped = new ArrayList<>(changes.size());
       for (Event change : changes) {
+        // A note is a separate event that follows the change it describes. That change has the flag
+        // "noted".
         boolean isExpiry =
             change.hasNote()
                 && !stripped.isEmpty()

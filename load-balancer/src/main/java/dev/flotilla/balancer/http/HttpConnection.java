@@ -227,7 +227,9 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /** Passes the request through admission control, and starts reading its body. */
+  /**
+   * Checks the caller's privilege level, applies admission control, and starts reading the body.
+   */
   private void admit(IncomingRequest incoming, RequestPolicy policy) {
     CompletableFuture<Void> keys = callers.awaitJwtKeys(incoming.head().headers(), policy.level());
     if (keys == null) {

@@ -32,7 +32,10 @@ public final class HttpConnections implements AutoCloseable {
   static final int MAX_LINE_BYTES = 16 << 10;
   static final int MAX_HEADER_BYTES = 32 << 10;
   private static final int MAX_CONNECTIONS = 10_000;
+
+  /** The maximum number of connections from one address. */
   static final int MAX_CALLER_CONNECTIONS = MAX_CONNECTIONS / AdmissionLimits.CALLER_SHARE;
+
   private static final int KEEP_ALIVE_SECONDS = 60;
 
   private static final int[] REJECTION_STATUSES = {

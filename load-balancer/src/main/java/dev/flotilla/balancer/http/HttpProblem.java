@@ -17,6 +17,8 @@ public final class HttpProblem extends RuntimeException {
   private final String code;
   private final OutcomeCode outcome;
   private final boolean retryable;
+
+  /** The group, term and revision that the response's headers report. */
   private final ResponseMeta meta;
 
   /** The index of the transaction's operation that caused the problem, or -1 if there is none. */
@@ -50,8 +52,8 @@ public final class HttpProblem extends RuntimeException {
   }
 
   /**
-   * Returns a copy that attributes the problem to one operation of a transaction, in the field
-   * {@code operationIndex}.
+   * Returns a copy that attributes the problem to one operation of a transaction, whose index
+   * appears in the JSON field "op".
    */
   public HttpProblem ofOperation(int index, String newDetail) {
     return new HttpProblem(status, code, outcome, retryable, meta, newDetail, index);

@@ -119,6 +119,7 @@ public final class WebRequest {
    *     unacceptable
    */
   void admit() {
+    // The flag "admitted" marks data operations. Other requests are counted in complete().
     if (policy.admitted()) {
       countAs(RequestKind.OPERATION);
     }

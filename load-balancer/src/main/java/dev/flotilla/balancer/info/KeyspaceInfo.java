@@ -23,7 +23,8 @@ public final class KeyspaceInfo {
   /**
    * Creates an instance.
    *
-   * @param shardedKeys supplies the last known total of all sharded keys, and must not block
+   * @param shardedKeys supplies the last known number of keys in all hash-sharded groups, and must
+   *     not block
    * @param legacy whether to report that total as {@code db0}, as release 0.5 does, even if the
    *     groups keep per-database counters
    */

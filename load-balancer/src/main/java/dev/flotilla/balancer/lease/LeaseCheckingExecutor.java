@@ -92,6 +92,7 @@ public record LeaseCheckingExecutor(
     return new Refusal(FailureCode.NO_LEADER, "the lease could not be read: " + reason);
   }
 
+  /** Converts a failed lease check to a failure that reports the command as not applied. */
   private MvccAnswer refusal(Throwable error) {
     Throwable cause = error instanceof CompletionException ? error.getCause() : error;
     Refusal refusal = cause instanceof Refusal known ? known : readFailure("internal error");

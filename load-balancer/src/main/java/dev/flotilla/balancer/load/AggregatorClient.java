@@ -32,6 +32,7 @@ final class AggregatorClient {
    */
   private static final int MAX_SLOW_ENTRIES = 256;
 
+  /** The state of the communication with one aggregator. */
   private static final class Link {
     boolean isPosting;
 
@@ -57,8 +58,9 @@ final class AggregatorClient {
   }
 
   /**
-   * Returns the aggregators' addresses. The list is empty until the feature level (the cluster-wide
-   * version) reaches that of release 0.5, because older nodes have no aggregator.
+   * Returns the aggregators' addresses, given the layout (the groups and their members). The list
+   * is empty until the feature level (the cluster-wide version) reaches that of release 0.5,
+   * because older nodes have no aggregator.
    */
   static List<String> addresses(Layout layout) {
     return layout.groups().stream()
@@ -77,11 +79,13 @@ final class AggregatorClient {
    * @return a future that completes normally when all posts have succeeded or failed
    */
   CompletableFuture<?> post(List<String> addresses, LoadPost post, List<SlowEntry> slowEntries) {
+    // The id of the newest slow log entry that each aggregator already has.
     Map<String, Long> cursors = new TreeMap<>();
     synchronized (this) {
       links.keySet().retainAll(addresses);
       for (String address : addresses) {
         Link link = links.computeIfAbsent(address, _ -> new Link());
+        // "Leaving" marks the final report of a balancer that is shutting down.
         if (!link.isPosting || post.getLeaving()) {
           link.isPosting = true;
           cursors.put(address, link.reply == null ? 0 : link.reply.getNewestSlowId());

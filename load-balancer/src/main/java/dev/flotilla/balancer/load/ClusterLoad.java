@@ -213,6 +213,7 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
     LoadTable totals = new LoadTable();
     totals.add(latest);
     aggregators.latest().ifPresent(reply -> totals.add(reply.getOthers()));
+    // A report has the rates of the last second (latest), and of the last ten seconds (window).
     LoadSummary window = counter.window().toProto();
     synchronized (this) {
       if (recent.size() == RECENT_SECONDS) {
@@ -272,6 +273,10 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
                 .formatted(String.join(", ", unresponsive)));
   }
 
+  /**
+   * Explains why only this balancer's load is known. Sharing needs the metadata group, and the
+   * feature level (the cluster-wide version) of release 0.5.
+   */
   private LoadSources localOnlySources() {
     Layout layout = cluster.layout();
     String reason;
@@ -331,6 +336,8 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
           all.applySettings(own.settings());
           own.entries().forEach(all::add);
           others
+              // The generation counts the resets of the slow log. Ignore entries from before the
+              // last reset.
               .filter(read -> read.getSlowGeneration() >= own.settings().getGeneration())
               .ifPresent(read -> read.getSlowList().forEach(all::add));
           return new MergedSlowLog(own.settings(), all.oldestFirst().reversed(), sources(others));

@@ -20,8 +20,10 @@ import java.util.stream.Stream;
 
 /**
  * Counts a balancer's operations with striped counters, which are collected once per second. Each
- * thread normally has its own stripe, whose lock is contended only during a collection. Memory use
- * is bounded regardless of the number of keys and users.
+ * thread normally has its own stripe, whose lock is contended only during a collection. The result
+ * is a table with a row per protocol, command, group, key, slot, script and user. Only the first
+ * two kinds are counted exactly; the others are sampled, so memory use is bounded regardless of the
+ * number of keys and users.
  */
 final class LoadCounter implements OperationListener {
   private static final CallerProtocol[] PROTOCOLS = CallerProtocol.values();
@@ -132,6 +134,7 @@ final class LoadCounter implements OperationListener {
       counts[protocol.ordinal()].addTo(sums, protocol);
       totals[protocol.ordinal()].add(counts[protocol.ordinal()]);
     }
+    // The scope of a group's row is the group's id.
     sums.rows(LoadKind.LOAD_KIND_GROUP)
         .forEach((group, row) ->
             groupTotals.computeIfAbsent(group.scope(), _ -> new Sums()).add(row, 1));

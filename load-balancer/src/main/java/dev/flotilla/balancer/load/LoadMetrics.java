@@ -22,8 +22,9 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Exports the Prometheus metrics of this balancer's own operations. The values are up to one second
- * old.
+ * Exports the Prometheus metrics of this balancer's own operations, by protocol and by group. The
+ * values are up to one second old. The cause of a slow operation is the phase in which it spent the
+ * most time.
  */
 public final class LoadMetrics {
   private static final String PREFIX = "flotilla_balancer_";
@@ -49,7 +50,8 @@ public final class LoadMetrics {
     metrics.registerGroups();
     metrics
         .counter(
-            "slow_operations", "Operations over the slow log's threshold, by their largest latency component.")
+            "slow_operations",
+            "Operations over the slow log's threshold, by their largest latency component.")
         .labelNames("cause")
         .callback(row ->
             Stream.of(LatencyPhase.values())
@@ -93,7 +95,8 @@ public final class LoadMetrics {
     HistogramSnapshot.Builder histogram =
         HistogramSnapshot.builder()
             .name(PREFIX + "operation_duration_seconds")
-            .help("Time from an operation's arrival to its response, excluding a blocking command's wait.");
+            .help(
+                "Time from an operation's arrival to its response, excluding a blocking command's wait.");
     double[] bounds =
         IntStream.range(0, LatencyBuckets.COUNT)
             .mapToDouble(LatencyBuckets::boundSeconds)

@@ -43,8 +43,16 @@ final class OperationSamples {
   private static final class Sample {
     ByteString prefix = ByteString.EMPTY;
     ByteString key = ByteString.EMPTY;
+
+    /**
+     * The id of the etcd group that stores the key, or {@code SHARDED} for a hash-sharded key, or
+     * {@code SHARDED_RANGE} for the start of a range of those.
+     */
     int keyspace;
+
+    /** Whether an earlier operation has counted the key, as a queued command has for its EXEC. */
     boolean keyAlreadyCounted;
+
     String caller = "";
     boolean loggedIn;
     @Nullable String script;
@@ -190,7 +198,9 @@ final class OperationSamples {
 
   /**
    * Adds the estimated totals per key, slot, group, script and user to the table, and clears this
-   * sample.
+   * sample. A row is identified by a {@code Subject}, which is a name and a numeric scope. The
+   * scope of a key is its keyspace, that of a slot is its group, and that of a caller is 0 for a
+   * user or 1 for an anonymous address.
    */
   void drainTo(LoadTable table, SlotTable slots) {
     Map<Subject, KeySums> keys = HashMap.newHashMap(size);

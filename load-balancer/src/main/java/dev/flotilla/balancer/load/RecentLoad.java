@@ -32,6 +32,7 @@ public record RecentLoad(
     Map<Integer, Rates> byGroup = new HashMap<>();
     table
         .rows(LoadKind.LOAD_KIND_GROUP)
+        // The scope of a group's row is the group's id.
         .forEach((group, sums) -> byGroup.put(group.scope(), Rates.of(sums)));
     return new RecentLoad(Rates.of(table.total()), byGroup, table.latencies(), direct, sources);
   }

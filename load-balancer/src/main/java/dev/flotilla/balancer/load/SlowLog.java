@@ -118,6 +118,7 @@ final class SlowLog implements OperationListener {
             .setCommand(operation.command().replace('|', ' '))
             .setScript(Objects.requireNonNullElse(operation.script(), ""))
             .setArguments(operation.argumentCount())
+            // The id of the etcd group that stores the keys, or a constant for hash-sharded keys.
             .setKeyspace(operation.keyspace())
             .setKeyCount(operation.keyCount())
             .setConnection(operation.connection())
@@ -133,6 +134,7 @@ final class SlowLog implements OperationListener {
     for (int i = 0; i < Math.min(operation.keyCount(), MAX_KEYS); i++) {
       entry.addKeys(LoadTable.truncateName(operation.keyPrefix().concat(operation.key(i))));
     }
+    // "Part" is the wire name for a latency phase.
     spent.nanos().forEach((part, nanos) -> entry.putPartMicros(part.text(), nanos / 1_000));
     return entry;
   }

@@ -43,6 +43,7 @@ record SlowReports(KeyNames names) {
         slowLog.sources());
   }
 
+  /** Returns the time spent in a phase, whose wire name is "part". */
   private static long microsOf(SlowEntry entry, LatencyPhase part) {
     return entry.getPartMicrosOrDefault(part.text(), 0);
   }
@@ -61,6 +62,7 @@ record SlowReports(KeyNames names) {
     }
     return new SlowReport.Entry(
         entry.getId(),
+        // The id is also the end time in microseconds since the epoch.
         entry.getId() / 1_000,
         entry.getMicros(),
         entry.getProtocol(),

@@ -36,7 +36,8 @@ final class TopReports {
   /**
    * Creates a builder for one report.
    *
-   * @param table the load, as rates per second
+   * @param table the load, as rates per second. Each row has a name and a numeric scope: a group's
+   *     id, a key's etcd group (or a constant for sharded keys), or 1 for an anonymous caller
    */
   TopReports(LoadTable table, KeyNames names, int rows) {
     this.table = table;
@@ -45,6 +46,12 @@ final class TopReports {
     this.rows = rows;
   }
 
+  /**
+   * Builds the report.
+   *
+   * @param directPerSecond the request rate of clients that connect directly to the nodes
+   * @param sources the balancers whose load is included, and those that are missing
+   */
   TopReport report(double directPerSecond, LoadSources sources) {
     return new TopReport(
         Stream.of(failingGroups(), hotKeys(), largeValues(), slowScripts(), slowKeys())

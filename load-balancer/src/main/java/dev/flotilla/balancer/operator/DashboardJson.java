@@ -25,8 +25,10 @@ import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Serializes the cluster's status for the dashboard. The JSON has no line breaks, as server-sent
- * events require.
+ * Serializes the cluster's status for the dashboard, including the findings (diagnosed problems).
+ * The JSON has no line breaks, as server-sent events require. The field "ringEpoch" is the version
+ * of the slot assignment, "chaos" is whether fault injection is enabled, and "lostShare" is the
+ * fraction of keys whose group accepts no writes.
  */
 record DashboardJson(KvService service, OperatorServices operator) {
 
@@ -54,8 +56,8 @@ record DashboardJson(KvService service, OperatorServices operator) {
     json.set("hotSlots", JsonBody.of(HotSlot.listFrom(snapshot.cluster())));
     json.set("balancer", balancer(traffic));
     json.set("load", load(traffic).set("sources", JsonBody.of(traffic.clientLoad().sources())));
-    // Records of rejected commands contain key names, so they are redacted per reader and are not
-    // part of the shared snapshot.
+    // Records of Redis commands that exceeded a limit contain key names, so they are redacted per
+    // reader and are not part of the shared snapshot.
     var refusals = operator.load().refusals(reader);
     Diagnosis diagnosis =
         refusals.isEmpty()
@@ -80,8 +82,8 @@ record DashboardJson(KvService service, OperatorServices operator) {
   }
 
   /**
-   * Adds the progress of topology changes, the spare nodes, and the sites with their round-trip
-   * times, if they are known.
+   * Adds the progress of topology changes, the nodes without replicas, and the sites (data centers)
+   * with their round-trip times, if they are known.
    */
   static void addProgress(ObjectNode json, ClusterView cluster) {
     Overview overview = cluster.overview();
@@ -111,6 +113,10 @@ record DashboardJson(KvService service, OperatorServices operator) {
     return findings;
   }
 
+  /**
+   * Serializes the recent status samples ("moments"), each with the groups that were unavailable
+   * ("lost") or degraded ("endangered").
+   */
   static byte[] of(List<StatusSample> history) {
     ArrayNode samples = JsonBody.array();
     for (StatusSample sample : history) {
@@ -196,7 +202,7 @@ record DashboardJson(KvService service, OperatorServices operator) {
 
   /**
    * Returns the rates and latencies of client operations at all balancers, counted before any
-   * batching.
+   * batching. The field "direct" is the request rate of clients that bypass the balancers.
    */
   private static ObjectNode load(Traffic traffic) {
     ObjectNode json = operations(traffic.clientLoad().total());
@@ -224,6 +230,7 @@ record DashboardJson(KvService service, OperatorServices operator) {
     return json;
   }
 
+  /** Serializes an entry of the cluster's event log. */
   static byte[] of(Feed.Item item) {
     ClusterEvent event = item.event();
     return JsonBody.bytes(

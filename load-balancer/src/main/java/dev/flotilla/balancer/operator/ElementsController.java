@@ -107,6 +107,7 @@ public final class ElementsController {
             .limit(MAX_STREAM_ENTRY_FIELDS)
             .forEach(field -> describe(field, fields.addObject()));
       }
+      // The state of a stream's consumer groups is not listed.
       case Element.GroupElement _ -> throw new IllegalArgumentException("a page has no groups");
     }
   }

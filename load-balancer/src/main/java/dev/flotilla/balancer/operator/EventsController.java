@@ -102,6 +102,7 @@ public final class EventsController {
     }
     ClusterWatch.Snapshot snapshot = update.snapshot();
     if (snapshot != null) {
+      // The permit is used only to look up the caller's current permissions.
       writeEvent(
           out,
           "event: cluster",

@@ -59,6 +59,7 @@ final class MaintenanceJson {
         .ifPresent(polled -> addUsage(json, polled.status().getHealth().getProcess()));
     HealthSummary health = node.health();
     if (health != null) {
+      // Show the first finding (diagnosed problem) that concerns this node.
       HealthSummary shown =
           snapshot.diagnosis().findings().stream()
               .filter(finding -> finding.subjects().contains(node.name()))
@@ -99,6 +100,10 @@ final class MaintenanceJson {
     return json;
   }
 
+  /**
+   * Adds the age of the newest restorable point, whether the log is archived continuously, and the
+   * status of each target (backup storage location).
+   */
   private static void addBackup(ObjectNode json, ClusterView cluster) {
     if (cluster.reports().nodes().isEmpty()) {
       json.putObject("backup").put("known", false);

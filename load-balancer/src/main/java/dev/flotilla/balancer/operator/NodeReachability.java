@@ -30,7 +30,10 @@ public final class NodeReachability {
       CompletableFuture.completedFuture(true);
 
   private final ClusterAdmin admin;
+
+  /** Supplies the cluster's current groups and their members' addresses. */
   private final Supplier<Layout> layout;
+
   private final Executor retryExecutor;
   private volatile @Nullable String lastResponder;
 

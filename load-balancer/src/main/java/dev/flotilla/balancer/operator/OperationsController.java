@@ -134,6 +134,7 @@ public final class OperationsController {
                 .filter(text -> !text.isBlank())
                 .orElse(from + " gave no answer in time; it may still transfer " + name);
     admission.audit().logAdminAction(request.caller(), "step-down " + name, message);
+    // Also publish the event to the dashboard's event log.
     operator
         .watch()
         .report(Kind.STEP_DOWN, done ? Severity.INFO : Severity.WARN, name, from, message);

@@ -14,8 +14,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * The services and settings that the administrative HTTP endpoints use.
  *
+ * @param admin the client for the nodes' administrative RPCs
  * @param monitor fetches the nodes' status on demand
  * @param watch polls the nodes' status periodically, with a separate monitor
+ * @param load provides the workload statistics and the slow log
  * @param quotas fetches the usage of the storage quotas
  * @param keyspaces accesses the groups that store etcd's keys
  * @param operations changes the topology, or is null if the cluster has no metadata group

@@ -52,8 +52,8 @@ public record Probes(
   }
 
   /**
-   * Serves the probe for proxies. It fails only if no node is reachable, when any other balancer
-   * would serve at least as well.
+   * Serves the probe by which a proxy chooses among balancers. The probe fails only if no node is
+   * reachable, because any other balancer would then serve at least as well.
    */
   private WebResponse reachability(WebRequest request) {
     boolean reaches = nodes.isAnyReachable().join();
@@ -106,6 +106,7 @@ public record Probes(
     ObjectNode json = JsonBody.object().put("ready", ready);
     json.set("groups", groups);
     if (!ready) {
+      // List the cluster's diagnosed problems (findings), except those about missing balancers.
       ArrayNode causes = json.putArray("causes");
       watch
           .diagnosis()

@@ -56,6 +56,7 @@ public final class RingController {
   ObjectNode locate(WebRequest request) {
     QueryString query = QueryString.parse(request.query(), Set.of("key"));
     byte[] key = query.bytes("key");
+    // Only validates the key; the read is not executed.
     calls.check(KvRequest.Read.ofValue(key, 0, KvRequest.Consistency.STALE));
     int slot = Slots.of(key);
     int owner = service.slots().groupOf(slot);

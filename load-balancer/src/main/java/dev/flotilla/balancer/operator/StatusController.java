@@ -45,7 +45,8 @@ public final class StatusController {
 
   /**
    * Queries the nodes, and returns the cluster's status, including each group's leader, term and
-   * members.
+   * members. The field "ringEpoch" is the version of the slot assignment, and a backup target is a
+   * storage location.
    */
   @GetMapping("/api/status")
   ObjectNode status(WebRequest request) {
@@ -69,9 +70,12 @@ public final class StatusController {
         .backup()
         .filter(BackupStatus::hasRestorableAgeMillis)
         .ifPresent(backup -> json.put("restorableAgeMillis", backup.getRestorableAgeMillis()));
+    // The staleness bound of the optional Redis port that serves stale reads.
     if (operator.staleReadsMillis() != null) {
       json.put("staleReadsMillis", operator.staleReadsMillis().getAsLong());
     }
+    // The findings (diagnosed problems) also cover Redis commands that were recently rejected for
+    // exceeding a limit.
     var refusals = operator.load().refusals(request.permit().permissions());
     json.set("findings", DashboardJson.findings(cluster.withRefusals(refusals).diagnosis()));
     var sharded = cluster.groups().stream().filter(group -> group.kind() == GroupKind.KV).toList();

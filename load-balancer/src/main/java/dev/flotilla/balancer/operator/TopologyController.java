@@ -166,6 +166,7 @@ public final class TopologyController {
     return changePlacement(request, text, dryRun -> operations().setPlacement(settings, dryRun));
   }
 
+  /** Keeps a group's replicas on their nodes, except for repairs and drains. */
   @PutMapping("/api/placement/pinned/{name}")
   PlacementReport pin(@PathVariable("name") String name, WebRequest request) {
     String text = "pin " + JsonBody.truncate(name);

@@ -197,6 +197,7 @@ final class ClientCommands {
     ClientConnection connection = client.connection;
     Subscriber.Counts subscriptions = client.subscriptions();
     int queued = client.session.queuedInMulti();
+    // endMonitor is set only while the client is in MONITOR mode.
     String flags =
         (client.endMonitor != null ? "O" : "")
             + (client.isSubscriber() ? "P" : "")

@@ -91,7 +91,13 @@ final class ClientIdentity {
   }
 
   private final AdmissionControl admission;
+
+  /**
+   * Holds the connection's admission permit, through which its resource usage is charged to the
+   * principal.
+   */
   private final ConnectionQuota quota;
+
   private final boolean allowsAnonymous;
   private boolean lacksCertificate;
   private volatile @Nullable Principal certificate;

@@ -24,6 +24,10 @@ enum CloseReason {
   REPLY_MEMORY_EXHAUSTED(
       DropReason.MEMORY,
       "the balancer has no memory for all replies, and this connection has the most"),
+  /**
+   * A command that cannot safely be skipped, such as MULTI or SUBSCRIBE, timed out waiting for
+   * admission.
+   */
   NO_CAPACITY(
       DropReason.MEMORY,
       "a command that it cannot do without got no memory, or no place among the operations in flight"),
@@ -34,6 +38,10 @@ enum CloseReason {
   ACCESS_RULES_NOT_LOADED(
       DropReason.UNAUTHENTICATED, "the balancer has not loaded the access rules yet"),
   MISSED_MESSAGES(DropReason.MISSED_MESSAGES, "it may have missed a message"),
+  /**
+   * A subscription could not start in time, because a group was unavailable or the user's rate
+   * limit was exhausted.
+   */
   NOT_SUBSCRIBED(
       DropReason.MISSED_MESSAGES,
       "a subscription could not begin within a minute, for lack of a group or of its user's rate");

@@ -31,7 +31,8 @@ final class CommandIntake {
       Reply.error("TRYAGAIN the balancer has not read the cluster's limit of a value yet");
   private static final Reply TOO_BUSY = Reply.error("TRYAGAIN too many operations are in flight");
 
-  // The window of unanswered commands grows with each small reply, and shrinks with a large one.
+  // The limit on a connection's unanswered commands (its window) grows with each small reply, and
+  // shrinks with a large one.
   private static final int INITIAL_WINDOW = 16;
   private static final int MAX_WINDOW = 512;
   static final int WINDOW_BYTES = 4 << 20;
@@ -176,6 +177,7 @@ final class CommandIntake {
       }
       case Decoded.Malformed malformed ->
           connection.fail(malformed.error(), CloseReason.PROTOCOL_ERROR);
+      // An HTTP request may be a cross-protocol attack from a browser.
       case Decoded.HttpLine _ -> connection.close(CloseReason.PROTOCOL_ERROR);
     }
     return true;
@@ -207,6 +209,7 @@ final class CommandIntake {
     if ((retriesRead && !memory.mayRetryRead(isNextInLine)) || !hasMemory(isNextInLine)) {
       return awaitMemory(now);
     }
+    // The size limits are kept with the overflow memory, the pool from which loans are made.
     InputLimits limits = clients.overflow().inputLimits;
     if (command != null
         && decoded.arguments().size() > limits.maxKeys()
@@ -261,7 +264,10 @@ final class CommandIntake {
                 > admission.conservativeMaxValueBytes());
   }
 
-  /** Whether the command counts against the limit of operations in flight. */
+  /**
+   * Returns whether the command counts against the limit of operations in flight. While the session
+   * is refusing the rest of a pipeline, only subscription changes count.
+   */
   private boolean countsAsOperation(CommandSpec command) {
     return command.needsCluster()
         && !connection.isBlocked()
@@ -274,7 +280,8 @@ final class CommandIntake {
 
   /**
    * Works like {@link #rejectIfTimedOut}, but restarts the timeout whenever the connections that
-   * hold loans make progress.
+   * hold loans make progress, and while a large command is paused until another large command or
+   * reply finishes.
    */
   private boolean awaitMemory(long now) {
     long progress = memory.loanProgress(retriesRead);

@@ -62,6 +62,7 @@ final class CommandMonitors {
         NOSCRIPT,
         LOADING,
         STALE,
+        // The reply is followed by unsolicited messages, so MONITOR is not allowed inside MULTI.
         FEEDS_CONNECTION);
   }
 

@@ -47,6 +47,7 @@ final class CommandService {
     SlowLogCommands slowLog = new SlowLogCommands(host.load());
     slowLog.register(local);
     monitors.register(local);
+    // In legacy mode, INFO reports memory as release 0.5 did, without the storage quotas.
     MemoryInfo memory =
         new MemoryInfo(clients.hasLegacyInfo() ? List::of : host.quotas()::statuses);
     new ServerSettings(host, clients, slowLog, this::engine, memory, port).register(local);
@@ -65,6 +66,7 @@ final class CommandService {
                 host.watches(),
                 clients::redisRelease),
             host.admission()::conservativeMaxValueBytes,
+            // The limits for commands, scripts and MULTIs that exceed an ordinary transaction.
             clients.overflow().largeJobs.withRemainingQuota(host.quotas()::remainingBytes),
             clients.metrics());
     clients.loops().forEach(loop -> sessions.put(loop, engine.attach(loop, loop.cache)));
@@ -90,8 +92,9 @@ final class CommandService {
   }
 
   /**
-   * Runs the engine's periodic tasks. This method must be called once per second on the engine's
-   * event loop.
+   * Refreshes the keyspace notification setting, removes expired hash fields, and shares the
+   * Pub/Sub subscriber counts with other balancers. This method must be called once per second on
+   * the engine's event loop.
    */
   void runPeriodicTasks() {
     engine.notifications().refresh();

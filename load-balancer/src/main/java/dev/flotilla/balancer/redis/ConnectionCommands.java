@@ -44,6 +44,7 @@ final class ConnectionCommands {
   static void register(LocalCommands local) {
     CommandTable.Builder table = local.table().group(CommandGroup.CONNECTION);
     // PING, ECHO and TIME are registered as ordinary data commands, so that scripts can call them.
+    // NO_CLUSTER marks a command that the balancer answers without contacting the cluster.
     table.add(
         "PING [message]",
         -1,

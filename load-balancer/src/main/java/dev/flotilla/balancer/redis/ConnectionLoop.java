@@ -39,8 +39,8 @@ final class ConnectionLoop implements IoLoop {
    */
   private static final long POLL_NANOS_PER_CONNECTION = TimeUnit.MICROSECONDS.toNanos(5);
 
-  // Group commit collects writes for this many polls of the sockets, or until the time limit on a
-  // busy loop.
+  // Group commit batches the writes of several connections. To collect them, afterPendingInput
+  // delays its task for this many polls of the sockets, or until the time limit on a busy loop.
   private static final int GROUP_COMMIT_POLLS = 3;
   private static final long GROUP_COMMIT_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
@@ -54,7 +54,10 @@ final class ConnectionLoop implements IoLoop {
   private final LongSupplier nanoTime;
   private final Set<ClientConnection> connections = new LinkedHashSet<>();
 
-  /** The connections that wait for admission, ordered by their queue tickets. */
+  /**
+   * The connections that wait for admission control, keyed by ticket (an ascending number that
+   * gives the position in the queue).
+   */
   private final Map<Long, ClientConnection> waiting = new TreeMap<>();
 
   private long lastTicket;

@@ -12,12 +12,12 @@ import dev.flotilla.net.Network;
  */
 final class ConnectionMemory {
   /**
-   * The part of the caller's quota that large commands must leave free for small commands and other
-   * protocols.
+   * The part of the caller's memory quota that large commands must leave free for small commands
+   * and other protocols.
    */
   private static final int HEADROOM_BYTES = 8 << 20;
 
-  /** The memory of the commands in the session's queue. */
+  /** The memory of the commands that have been received but not yet answered. */
   long queuedBytes;
 
   private final RedisClient client;

@@ -17,7 +17,13 @@ final class ConnectionQuota {
   private static final int STEP_BYTES = 16 << 10;
 
   private final AdmissionControl admission;
+
+  /**
+   * The handle for all reservations, which counts as a request in flight only after {@link
+   * #countAs}.
+   */
   private volatile Permit permit;
+
   private long reservedBytes;
   private @Nullable RequestKind countedKind;
   private boolean closed;

@@ -57,6 +57,7 @@ final class LocalCommands {
   void addAsync(
       String usage, int arity, String summary, AsyncHandler command, CommandTrait... traits) {
     CommandTrait[] all = Arrays.copyOf(traits, traits.length + 1, CommandTrait[].class);
+    // The balancer answers a local command regardless of the cluster's load or version.
     all[traits.length] = CommandTrait.NO_CLUSTER;
     table.add(usage, arity, KeyPositions.NONE, summary, null, all);
     handlers.put(table.last(), command);

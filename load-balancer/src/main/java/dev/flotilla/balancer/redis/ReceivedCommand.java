@@ -59,7 +59,12 @@ final class ReceivedCommand extends PendingCommand implements OperationRecord {
    */
   private @Nullable List<ByteString> keys = List.of();
 
+  /**
+   * Whether the load statistics have already counted the keys, as they have for an EXEC's queued
+   * commands.
+   */
   private boolean keysAlreadyCounted;
+
   private int keyCount;
 
   private final RedisClient client;
@@ -193,6 +198,10 @@ final class ReceivedCommand extends PendingCommand implements OperationRecord {
     }
   }
 
+  /**
+   * Returns {@code SHARDED}, because Redis keys are distributed by slot, whereas etcd's keys are
+   * stored in one group.
+   */
   @Override
   public int keyspace() {
     return SHARDED;

@@ -89,6 +89,10 @@ final class RedisClients {
     return metrics;
   }
 
+  /**
+   * Returns the limits on the memory that connections use beyond their reservations with admission
+   * control.
+   */
   OverflowMemory overflow() {
     return overflow;
   }
@@ -97,13 +101,17 @@ final class RedisClients {
     return options.maxConnections();
   }
 
-  /** Returns the Redis version that is reported to clients. Any thread may call this method. */
+  /**
+   * Returns the Redis version that is reported to clients, which depends on the feature level (the
+   * cluster-wide version that enables new formats). Any thread may call this method.
+   */
   RedisRelease redisRelease() {
     return hasLegacyInfo()
         ? RedisRelease.V7_2
         : RedisRelease.atLevel(host.router().layout().level());
   }
 
+  /** Returns whether INFO is configured to report memory and keys as Flotilla 0.5 did. */
   boolean hasLegacyInfo() {
     return options.legacyInfo();
   }
@@ -118,7 +126,7 @@ final class RedisClients {
 
   /**
    * Returns whether the balancer has only just started and is still waiting for the access rules,
-   * or for a feature level (the cluster-wide version) that supports Redis.
+   * or for a feature level that supports Redis.
    */
   boolean isStarting() {
     return !(host.hasFeatureLevel(Levels.V0_4) && hasAccessRules()) && isWithinStartupGrace();

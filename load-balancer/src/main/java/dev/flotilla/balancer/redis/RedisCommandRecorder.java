@@ -48,7 +48,7 @@ final class RedisCommandRecorder {
     }
   }
 
-  // Identity distinguishes the session's QUEUED from an equal reply that a script returns.
+  // Reference equality distinguishes MULTI's QUEUED from an equal reply that a script returns.
   @SuppressWarnings("ReferenceEquality")
   private void trackMultiKeys(ReceivedCommand received, Reply reply) {
     if (reply == Reply.QUEUED) {

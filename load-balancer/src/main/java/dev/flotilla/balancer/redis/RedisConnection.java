@@ -88,7 +88,10 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
   private final ReplyWriter writer;
   private final ConnectionMemory memory;
   private final CommandIntake intake;
+
+  /** After a transient error, delays replies so that the pipeline's rest is rejected too. */
   private final RefusedPipeline refusedPipeline;
+
   private final @Nullable CloseNotifyDelay closeNotify;
   private State state = State.OPEN;
   private Input input = Input.NOT_STARTED;
@@ -241,6 +244,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
     advance(true);
   }
 
+  /** Submits commands. {@code isNextInLine} is true in this connection's turn for admission. */
   private void advance(boolean isNextInLine) {
     if (state != State.OPEN) {
       return;
@@ -257,6 +261,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
     }
     updateReservations();
     // Reads on to detect a blocked client's disconnect, or to free a client stuck writing.
+    // A loan is a permit to use memory that admission control could not reserve.
     setReading(
         reader.isEmpty()
             || isBlocked()
@@ -371,7 +376,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
   private boolean tryKeepReply(ReceivedCommand answered, long bytes) {
     long maxBytes = clients.overflow().maxReplyBytes();
     if (bytes > maxBytes) {
-      Reply.Failure error = ReplyWriter.tooLarge(maxBytes); // replaced the reply
+      Reply.Failure error = ReplyWriter.tooLarge(maxBytes); // already queued by the writer
       intake.reportLimit(RedisLimit.MEMORY, answered.command, answered.arguments, error);
       return true;
     }

@@ -18,8 +18,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * The balancer's services on which the Redis port depends.
  *
+ * @param watches creates watches on key changes
+ * @param environment the clock, timer and randomness
+ * @param load the workload statistics and the slow log
  * @param version Flotilla's version
- * @param keyCount supplies the last known number of sharded keys in the cluster, and must not block
+ * @param keyCount supplies the last known number of keys in the cluster, excluding etcd's, and must
+ *     not block
+ * @param quotas the storage quotas on key prefixes, and their usage
  * @param membership the registry of balancers, or null if the cluster has no metadata group
  */
 public record RedisHost(

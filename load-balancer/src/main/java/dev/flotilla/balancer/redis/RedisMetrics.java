@@ -73,12 +73,18 @@ final class RedisMetrics implements EngineEvents {
   private final Outcomes unknown;
   private final Map<DropReason, Counter> dropped = new EnumMap<>(DropReason.class);
   private final Timer durations;
+
+  /**
+   * Counts executions of batches. A batch runs again if it needs a key that has not been fetched.
+   */
   private final Counter runs;
 
   /** Counts the times that a batch waited for an older batch's key reservation (a "claim"). */
   private final Counter yields;
 
+  /** Counts the batches that a Raft group rejected, and that were retried in smaller pieces. */
   private final Counter splits;
+
   private final Map<RedisLimit, Counter> exceeded = new EnumMap<>(RedisLimit.class);
   private final Timer largeSucceeded;
   private final Timer largeFailed;
@@ -108,14 +114,18 @@ final class RedisMetrics implements EngineEvents {
         .register(registry);
     durations =
         Timer.builder("flotilla_redis_command_duration")
-            .description("Time from accepting a Redis command to its reply, excluding blocking commands.")
+            .description(
+                "Time from accepting a Redis command to its reply, excluding blocking commands.")
             .serviceLevelObjectives(BUCKETS)
             .register(registry);
     accepted = counter("accepted_connections", "Connections that the Redis port accepted.");
     hits = counter("keyspace_hits", "Keys that Redis read commands found.");
     misses = counter("keyspace_misses", "Keys that Redis read commands did not find.");
     batches = counter("batches", "Batches of Redis commands completed.");
-    runs = counter("runs", "Batch executions; a batch runs again if it needs a key that has not been fetched.");
+    runs =
+        counter(
+            "runs",
+            "Batch executions; a batch runs again if it needs a key that has not been fetched.");
     conflicts = counter("conflicts", "Batches retried because a key had changed concurrently.");
     yields = counter("yields", "Times that a batch waited for an older batch's key reservation.");
     splits = counter("splits", "Batches that a group refused, and that were split and retried.");
@@ -134,6 +144,7 @@ final class RedisMetrics implements EngineEvents {
     return value.name().toLowerCase(Locale.ROOT);
   }
 
+  /** Creates a timer for large transactions, which use two-phase locking because of their size. */
   private Timer largeTransactions(String outcome) {
     return Timer.builder("flotilla_redis_large_transaction_duration")
         .description("How long attempts of large transactions held their locks.")

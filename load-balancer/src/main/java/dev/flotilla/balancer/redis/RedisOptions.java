@@ -33,7 +33,11 @@ public record RedisOptions(
 
   public static final String STALE_READS = "reads may be " + STALE_MILLIS + " ms old";
 
-  /** The maximum age of a stale read, given the round trip to the farthest node. */
+  /**
+   * Returns the maximum age of a stale read from the balancer's cache, given the round trip to the
+   * farthest node. Roll calls (quorum checks that confirm the leader and return the invalidated
+   * keys) keep that cache current.
+   */
   public static long staleMillis(long roundTripNanos) {
     return Math.ceilDiv(RollCalls.staleBoundNanos(roundTripNanos), 1_000_000);
   }

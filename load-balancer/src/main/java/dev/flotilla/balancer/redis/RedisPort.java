@@ -40,8 +40,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The server that listens for Redis clients. The command engine is loaded lazily when the first
- * client connects, or at startup if there is a Sentinel port.
+ * The server that listens for Redis clients, on up to three ports: the main port ({@code
+ * options.listen()}), a port that allows stale reads, and a Redis Sentinel port. The command engine
+ * is loaded lazily when the first client connects, or at startup if there is a Sentinel port.
  */
 public final class RedisPort implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(RedisPort.class);
@@ -141,8 +142,8 @@ public final class RedisPort implements AutoCloseable {
   /**
    * Binds the ports and starts serving.
    *
-   * @param loops the event loops over which connections are distributed; the first also accepts
-   *     connections and runs the engine
+   * @param loops the event loops over which connections are distributed, each with its read cache;
+   *     the first also accepts connections and runs the engine
    * @throws IOException if an address cannot be bound; the message includes the address
    */
   public static RedisPort start(
@@ -243,8 +244,9 @@ public final class RedisPort implements AutoCloseable {
 
   /**
    * Returns whether to close a new connection without a reply, because this balancer is partitioned
-   * or not yet ready to act as a Sentinel. Client libraries try the next Sentinel after a closed
-   * connection, but many pass an error reply on to the application.
+   * or not yet ready to act as a Sentinel. A Sentinel needs the roster (the list of balancers), the
+   * feature level (the cluster-wide version) and the access rules. Client libraries try the next
+   * Sentinel after a closed connection, but many pass an error reply on to the application.
    */
   private boolean shouldReject(PortKind kind) {
     return membership != null

@@ -33,8 +33,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Implements the Redis Sentinel protocol, with which clients discover the balancer that currently
- * serves a master name. Only FAILOVER contacts the cluster, so discovery keeps working during Raft
- * elections.
+ * serves a master name. Each balancer registers the addresses of its Redis port ({@code getRedis})
+ * and its Sentinel port ({@code getRedisSentinel}). Only FAILOVER contacts the cluster, so
+ * discovery keeps working during Raft elections.
  */
 final class SentinelCommands {
   private static final List<String> RECONFIGURATIONS =
@@ -154,8 +155,8 @@ final class SentinelCommands {
           "Describes all masters.",
           (_, _) -> Reply.array(masterNames().stream().map(replies::master).toList()));
     }
-    // The port for stale reads is not listed as a replica, because Redisson would silently read
-    // from it.
+    // The balancer's separate port for stale reads is not listed as a replica, because Redisson
+    // would silently read from it.
     for (String subcommandName : List.of("REPLICAS", "SLAVES")) {
       addByName(subcommandName, "Returns no replicas.", _ -> Reply.EMPTY_ARRAY);
     }

@@ -82,6 +82,8 @@ final class SentinelEvents {
     failedOverNames.add(change.name());
     publish(subscriptions -> subscriptions.messages(change));
     BalancerRecord self = membership.self();
+    // If an operator's failover took this balancer's last master name, disconnect its clients once
+    // the other Sentinels have had time to learn the new master.
     if (change.to().getForced()
         && change.from().getRunId().equals(self.getRunId())
         && membership.roster().mastersOf(self).isEmpty()) {

@@ -14,6 +14,9 @@ import java.util.stream.Stream;
 /**
  * Describes the balancers in Redis Sentinel's terms: one is the master, each is a Sentinel, and
  * none is a replica.
+ *
+ * @param membership the registry of balancers in the metadata group, where each renews a lease. Its
+ *     roster lists the balancers with the addresses of their Redis and Sentinel ports
  */
 record SentinelReplies(BalancerMembership membership) {
   /**

@@ -36,6 +36,7 @@ final class SentinelSubscriptions {
   /** The master that was last reported to this connection, by master name. */
   private final Map<String, SentinelMaster> reportedMasters = new LinkedHashMap<>();
 
+  /** Returns the numbers of subscriptions. The Sentinel port has no sharded channels. */
   Subscriber.Counts counts() {
     return new Subscriber.Counts(channels.size(), patterns.size(), 0);
   }

@@ -47,6 +47,9 @@ final class ServerInfo {
   /**
    * A snapshot of the client state that INFO needs. The reply is rendered on the command engine's
    * event loop, which must not access the client.
+   *
+   * @param readsStale whether the client is connected to the port that allows stale reads
+   * @param visibleSizes tests whether the client's user may see the size of a key range
    */
   private record ClientSnapshot(
       int database, boolean readsStale, Predicate<KeyInterval> visibleSizes) {}
@@ -102,6 +105,7 @@ final class ServerInfo {
       int port) {
     this.memory = memory;
     KeyspaceStatistics statistics = new KeyspaceStatistics(host.router(), host.environment());
+    // In legacy mode, INFO reports keys as Flotilla 0.5 did.
     this.keyspace = new KeyspaceInfo(statistics, host.keyCount(), clients.hasLegacyInfo());
     this.engine = engine;
     this.host = host;
@@ -301,6 +305,8 @@ final class ServerInfo {
         .add("tracking_total_keys", tracked.keys())
         .add("tracking_total_items", tracked.items())
         .add("tracking_total_prefixes", tracked.prefixes())
+        // CLIENT TRACKING relies on a watch of key changes. These fields report how often that
+        // watch has started, and whether it delivers invalidations on time.
         .add("flotilla_tracking_starts", engine.get().trackedKeys().watchStarts())
         .add("flotilla_tracking_current", engine.get().trackedKeys().isCurrent() ? 1 : 0);
   }
@@ -319,6 +325,7 @@ final class ServerInfo {
     counts.put("keyspace_hits", (long) metrics.hits.count());
     counts.put("keyspace_misses", (long) metrics.misses.count());
     counts.put("total_error_replies", metrics.failed.sum());
+    // The engine runs commands in optimistic batches, and retries a batch after a conflict.
     counts.put("flotilla_batches", (long) metrics.batches.count());
     counts.put("flotilla_conflicts", (long) metrics.conflicts.count());
     return counts;

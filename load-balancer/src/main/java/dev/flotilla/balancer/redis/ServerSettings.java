@@ -108,6 +108,7 @@ final class ServerSettings {
         STALE,
         CommandFlag.FAST);
     // LASTSAVE and WAIT are registered as ordinary data commands, so that scripts can call them.
+    // NO_CLUSTER marks a command that the balancer answers without contacting the cluster.
     local
         .table()
         .add(

@@ -46,6 +46,7 @@ final class SlowLogCommands {
   private static final int DEFAULT_COUNT = 10;
   private static final CommandFlag[] FLAGS = {ADMIN, LOADING, STALE};
 
+  /** The cluster's workload statistics, which include the slow log. */
   private final ClusterLoad load;
 
   SlowLogCommands(ClusterLoad load) {
@@ -125,6 +126,7 @@ final class SlowLogCommands {
     }
     return Reply.array(
         Reply.integer(entry.getId()),
+        // An entry's id is its end time in microseconds since 1970.
         Reply.integer(TimeUnit.MICROSECONDS.toSeconds(entry.getId())),
         Reply.integer(entry.getMicros()),
         Reply.array(args),

@@ -24,7 +24,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Implements the subcommands of Redis's CLIENT for client-side caching. */
+/**
+ * Implements the subcommands of Redis's CLIENT for client-side caching. Tracking requires the
+ * feature level (the cluster-wide version that enables new formats) of release 0.5.
+ */
 final class TrackingCommands {
 
   private static final int MAX_PREFIXES = 1_024;

@@ -19,8 +19,8 @@ import java.util.concurrent.TimeoutException;
 record WorkerThreads(ExecutorService shortTasks, ExecutorService longTasks)
     implements Workers, AutoCloseable {
   /**
-   * The maximum time that a worker waits for a read. This far exceeds the read's own timeout, so
-   * only a bug can reach it.
+   * The maximum time that a script or command waits for a key to be fetched from the cluster. This
+   * far exceeds the read's own timeout, so only a bug can reach it.
    */
   private static final long MAX_WAIT_SECONDS = 300;
 

@@ -22,9 +22,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Schedules a balancer's key size scans round-robin as background work. Only one round (a set of
- * concurrent requests to different groups) runs at a time, and rounds are throttled while clients
- * keep a group busy. Any number of scans therefore puts no more load on the nodes than a single
- * scan. Thread-safe.
+ * concurrent requests, called steps, to different groups) runs at a time, and rounds are throttled
+ * while clients keep a group busy. Any number of scans therefore puts no more load on the nodes
+ * than a single scan. Thread-safe.
  */
 final class SizeScanScheduler {
   interface Observer {
@@ -150,6 +150,7 @@ final class SizeScanScheduler {
   private void add(QueuedScan queued, SizeStep step, KvAnswer answer) {
     if (answer instanceof KvAnswer.Sums(int group, _, SizeSums sums)) {
       queued.scan.add(step, sums);
+      // Each response carries the group's counter of client requests, which measures its load.
       queued
           .rates
           .computeIfAbsent(group, _ -> new RequestRate(nanoTime))

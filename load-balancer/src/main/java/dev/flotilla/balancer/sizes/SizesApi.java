@@ -58,6 +58,7 @@ public final class SizesApi {
         new SizeScanScheduler(calls.service(), System::nanoTime, KvCalls::schedule, floorPercent);
   }
 
+  /** Returns the route, which accepts no request body. */
   public Route route() {
     return Route.data("GET", "/api/sizes", 0, this::sizes);
   }
@@ -120,6 +121,7 @@ public final class SizesApi {
     return number;
   }
 
+  /** Returns a failure that originates in the balancer, so its group and term are 0. */
   private static KvAnswer.Failed aborted(String reason) {
     return KvAnswer.Failed.notApplied(0, 0, FailureCode.FORBIDDEN, reason);
   }
@@ -149,6 +151,7 @@ public final class SizesApi {
       this.withProgress = withProgress;
     }
 
+    /** Rechecks the permissions and reports progress, before each set of requests to the groups. */
     @Override
     public synchronized KvAnswer.@Nullable Failed beforeRound() {
       if (!ranges.stream().allMatch(permit.permissions()::mayRead)) {

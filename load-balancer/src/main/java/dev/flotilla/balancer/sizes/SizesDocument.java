@@ -9,7 +9,8 @@ import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Builds the JSON response of {@code /api/sizes}, in which sub-prefixes are called "folders".
+ * Builds the JSON response of {@code /api/sizes}, which totals the keys under a prefix. The
+ * response calls sub-prefixes "folders", and keys without a sub-prefix "direct".
  *
  * @param limit the maximum number of sub-prefixes to list
  * @param restricted whether some keys are excluded because the caller may not read them

@@ -104,6 +104,8 @@ final class OtlpSpans implements OperationListener {
   }
 
   private void setAttributes(OperationRecord operation, Span span) {
+    // The latency of each phase, the number of times that the operation was restarted, and the Raft
+    // group that it last waited for (0 if there is none).
     TimeSpent time = operation.timeSpent();
     SpanAttributes.of(operation.command(), time.nanos(), time.restarts())
         .forEach((name, value) -> {

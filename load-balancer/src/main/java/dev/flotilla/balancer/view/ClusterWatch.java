@@ -85,7 +85,8 @@ public final class ClusterWatch implements AutoCloseable {
    * Creates an instance.
    *
    * @param meters creates traffic meters, each of which reports the traffic since its previous call
-   * @param audit receives the cluster events that this balancer observes
+   * @param audit receives the externally observed events: those that this balancer detects by
+   *     polling, rather than those that a node reports
    */
   public ClusterWatch(
       KvService service,
@@ -107,6 +108,7 @@ public final class ClusterWatch implements AutoCloseable {
   /**
    * The cluster's status and this balancer's traffic at one moment.
    *
+   * @param diagnosis the health problems found in the status
    * @param placement the plan for placing replicas and leaders, or null if there are no watchers,
    *     the metadata has not been read yet, or the feature level (the cluster-wide version) is
    *     below that of release 0.3
@@ -161,7 +163,10 @@ public final class ClusterWatch implements AutoCloseable {
     metadata = copy;
   }
 
-  /** Fetches a fresh view from the nodes, using the given monitor. */
+  /**
+   * Fetches a fresh view from all nodes that are registered in the topology, using the given
+   * monitor.
+   */
   public CompletableFuture<ClusterView> fetchView(ClusterMonitor statusMonitor) {
     MetaCopy copy = metadata;
     ClusterState current = state;
@@ -200,7 +205,8 @@ public final class ClusterWatch implements AutoCloseable {
   }
 
   /**
-   * The number of sharded keys at the last poll, from the most up-to-date replica of each group.
+   * Returns the number of keys at the last poll, excluding etcd's, from the most up-to-date replica
+   * of each group.
    */
   public synchronized long keyCount() {
     return Optional.ofNullable(last).stream()

@@ -173,7 +173,8 @@ public final class QuotaWatch implements AutoCloseable {
   }
 
   /**
-   * Sends the counts of rejected writes to a group. A failed report is not retried, because it may
+   * Sends the counts of rejected writes to a group, which adds them to the quotas' statistics. They
+   * travel in a tick, a command that changes no key. A failed report is not retried, because it may
    * have been applied.
    */
   private void reportRefusals(ClusterState state) {

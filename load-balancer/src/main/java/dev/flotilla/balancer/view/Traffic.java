@@ -9,6 +9,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The traffic through this balancer since the previous measurement. Rates are per second.
  *
+ * @param perOp the request rate by operation name
+ * @param byGroup the request rates by Raft group name
  * @param latency the latency percentiles, or null if no request completed
  * @param clientLoad the operations that clients sent to all balancers in that time, counted before
  *     any batching

@@ -27,7 +27,10 @@ public final class TrafficMeter implements Supplier<Traffic> {
 
   private final MeterRegistry registry;
   private final IntSupplier inFlight;
+
+  /** Supplies the operations that clients recently sent to all balancers. */
   private final Supplier<RecentLoad> clientLoad;
+
   private final LongSupplier nanoTime;
 
   // Guarded by this.
@@ -70,7 +73,8 @@ public final class TrafficMeter implements Supplier<Traffic> {
     double failed = 0;
     for (Counter failures : registry.find("flotilla_balancer_failures").counters()) {
       if (tag(failures, "code").equals("wrong_type")) {
-        // Not a real failure: the dashboard's key browser gets this response for every collection.
+        // Not a real failure: the dashboard's key browser gets this response for every Redis
+        // collection.
         continue;
       }
       double rate = increase(failures) / seconds;

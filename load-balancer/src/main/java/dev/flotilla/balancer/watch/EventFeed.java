@@ -62,7 +62,10 @@ public final class EventFeed {
   private final boolean smallPolls;
 
   private final TaskLoop loop;
+
+  /** The live watchers: those that have caught up, and receive events directly from the feed. */
   private final IntervalIndex<WatcherSet> live;
+
   private final Deque<Watcher> catchUpQueue = new ArrayDeque<>();
   private final Set<Runnable> listeners = new LinkedHashSet<>();
 
@@ -74,6 +77,10 @@ public final class EventFeed {
   private boolean catchingUp;
   private boolean reading;
 
+  /**
+   * The read position (next revision and Raft log index), which is a placeholder until a watcher is
+   * added.
+   */
   private Cursor cursor = new Cursor(0, 0, false);
 
   /** Whether the current read includes previous values. */
@@ -97,9 +104,9 @@ public final class EventFeed {
   }
 
   /**
-   * Creates the feed of a group that stores sharded keys. A node may lead many such groups, so the
-   * feed long-polls with small queries. This leaves the limited concurrency for large responses
-   * available for key listings.
+   * Creates the feed of a group that stores keys sharded by slot. A node may lead many such groups,
+   * and only a limited number of queries with large responses may run concurrently. The feed
+   * therefore long-polls with small queries, which leaves that capacity for key listings.
    */
   static EventFeed ofShard(MvccService service, int group, TaskLoop loop) {
     return new EventFeed(service, group, loop, true);
@@ -342,7 +349,7 @@ public final class EventFeed {
             interested.add(set);
           };
       if (event.hasMovedIn()) {
-        live.forEach(add); // a slot migration marker concerns all watchers
+        live.forEach(add); // marks the arrival of migrated slots, for all watchers
       } else {
         live.find(event.getKv().getKey(), add);
       }

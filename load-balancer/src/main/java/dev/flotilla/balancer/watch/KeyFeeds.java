@@ -99,6 +99,7 @@ public final class KeyFeeds implements AutoCloseable {
     private final Feeds.Subscriber subscriber;
 
     SubscriberAdapter(KeyInterval keys, long from, Feeds.Subscriber subscriber) {
+      // Subscribers do not need previous values.
       super(keys, false, from);
       this.subscriber = subscriber;
     }

@@ -94,6 +94,10 @@ final class RecentEvents {
     return next == watcher.next ? null : new Missed(missed, next);
   }
 
+  /**
+   * Returns the watcher's undelivered events. A "moved in" event marks the arrival of migrated
+   * slots, and concerns all watchers.
+   */
   private static List<Event> matchingEvents(Watcher watcher, List<Event> events) {
     return events.stream()
         .filter(event -> event.getKv().getModRevision() >= watcher.next)

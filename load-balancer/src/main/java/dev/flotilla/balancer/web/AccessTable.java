@@ -46,7 +46,7 @@ final class AccessTable {
           rule("GET", "/api/slow", OBSERVE, 0),
           rule("POST", "/api/slow", OPERATE, SMALL_BODY),
           rule("DELETE", "/api/slow", OPERATE, 0),
-          new Rule("POST", pattern("/api/health"), OBSERVE, true, 0), // commits in every group
+          new Rule("POST", pattern("/api/health"), OBSERVE, true, 0), // writes to every group
           rule("POST", "/api/step-down", OPERATE, SMALL_BODY),
           rule("POST", "/api/chaos", OPERATE, SMALL_BODY),
           rule("GET", "/api/groups", OBSERVE, 0),

@@ -43,12 +43,15 @@ import tools.jackson.databind.json.JsonMapper;
   ProblemHandler.class,
   DashboardResources.class,
   AccessController.class,
+  // The elements of Redis collections.
   ElementsController.class,
   EventsController.class,
+  // The keys, leases and locks of the etcd API.
   KeyspaceController.class,
   LoadController.class,
   LogInController.class,
   OperationsController.class,
+  // The assignment of slots to groups.
   RingController.class,
   StatusController.class,
   TopologyController.class

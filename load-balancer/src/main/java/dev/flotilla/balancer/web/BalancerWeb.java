@@ -56,9 +56,12 @@ public final class BalancerWeb implements WebApplication, AutoCloseable {
     OperatorServices operator = services.operator();
     KeyFeeds feeds = services.feeds();
     List<Route> all = new ArrayList<>(BalancerApi.routes(calls, feeds));
+    // An exchange is a batch of protobuf calls from the Java client.
     all.add(
         new ExchangeApi(services.service(), feeds.service(), calls.newScanner(), feeds).route());
+    // Totals key sizes by prefix, within the share of time that background work may use.
     all.add(new SizesApi(calls, operator.watch()::backgroundPercent).route());
+    // Appends numbered records.
     all.add(new RecordApi(calls).route());
     NodeReachability nodes = new NodeReachability(operator.admin(), services.service()::layout);
     all.addAll(

@@ -43,6 +43,7 @@ final class RunningApplication implements AutoCloseable {
     application.addInitializers(context -> {
       SingletonBeanRegistry beans = context.getBeanFactory();
       beans.registerSingleton("service", services.service());
+      // "gate" is the bean name of admission control.
       beans.registerSingleton("gate", services.admission());
       beans.registerSingleton("operator", services.operator());
       beans.registerSingleton("registry", services.registry());

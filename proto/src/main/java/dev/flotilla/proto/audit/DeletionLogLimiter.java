@@ -45,6 +45,7 @@ public final class DeletionLogLimiter {
   /** Logs the deletion now, or counts it for the next summary. */
   public synchronized void add(MassDeletion deletion) {
     flushIfDue();
+    // A deletion without a start key, such as FLUSHDB, covers a whole database.
     Map<Source, Bucket> buckets = deletion.getKey().isEmpty() ? flushBuckets : prefixBuckets;
     Source source = new Source(deletion.getCaller(), deletion.getOperation());
     if (buckets.size() >= MAX_BUCKETS && !buckets.containsKey(source)) {

@@ -62,7 +62,10 @@ public final class MassDeletions {
     return nowMillis - 1;
   }
 
-  /** Describes a deletion for the audit log. */
+  /**
+   * Describes a deletion for the audit log. A record with repeats summarizes several similar
+   * deletions.
+   */
   public static String describe(MassDeletion deletion) {
     String text = deletion.getCaller() + " began " + deletion.getOperation() + keys(deletion);
     return deletion.getRepeats() == 0

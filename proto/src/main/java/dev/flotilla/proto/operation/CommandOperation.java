@@ -15,9 +15,15 @@ import java.util.List;
 
 /**
  * The metadata of each operation that a {@link Command} can carry: its key, required permissions,
- * size and feature level (the cluster-wide version that it needs). Sizes include parts, which are
- * the sub-records of a key, such as the pages of a collection. The constants from {@code PREPARE}
- * to {@code ABORT} are the steps of two-phase commit.
+ * size and feature level (the cluster-wide version that it needs).
+ *
+ * <p>Sizes include parts, which are the sub-records of a key, such as the pages of a collection. A
+ * put edits a part by replacing it, or by splices (replacements of byte ranges). A note is an
+ * opaque payload that a write passes on to watchers.
+ *
+ * <p>The constants from {@code PREPARE} to {@code ABORT} are the steps of two-phase commit. There,
+ * {@code getPart()} is one group's share of the transaction, whose {@code large} flag requests a
+ * higher size limit.
  */
 public enum CommandOperation implements Operation<Command> {
   PUT("put", Levels.V0_1, true) {
@@ -88,6 +94,7 @@ public enum CommandOperation implements Operation<Command> {
     }
   },
 
+  /** Adds a number to a counter. */
   ADD("add", Levels.V0_1, true) {
     @Override
     public ByteString key(Command command) {
@@ -115,6 +122,7 @@ public enum CommandOperation implements Operation<Command> {
     }
   },
 
+  /** Changes only a key's TTL. */
   TOUCH("touch", Levels.V0_1, true) {
     @Override
     public ByteString key(Command command) {
@@ -138,6 +146,7 @@ public enum CommandOperation implements Operation<Command> {
     }
   },
 
+  /** Tests a condition on a key within a transaction. */
   CHECK("check", Levels.V0_4, false) {
     @Override
     public ByteString key(Command command) {
@@ -215,6 +224,7 @@ public enum CommandOperation implements Operation<Command> {
     }
   },
 
+  /** A step before the commit of a large transaction, which does not fit into one log entry. */
   LARGE_STEP("large_step", Levels.V0_6, false) {
     @Override
     public List<Command> nestedCommands(Command command) {
@@ -222,8 +232,10 @@ public enum CommandOperation implements Operation<Command> {
     }
   },
 
+  /** Releases a transaction's locks, and applies or discards its writes. */
   RESOLVE("resolve", Levels.V0_4, false),
 
+  /** Deletes the commit decisions of transactions whose locks have all been released. */
   FORGET("forget", Levels.V0_4, false),
 
   ABORT("abort", Levels.V0_4, false),
@@ -302,6 +314,7 @@ public enum CommandOperation implements Operation<Command> {
     if (!command.getNote().isEmpty()) {
       return Math.max(Levels.V0_5, level);
     }
+    // A key's change revision is the revision at which its value or expiry last changed.
     int needed = condition(command).hasChangeRevisionIs() ? Levels.V0_4 : level;
     List<Command> nested = nestedCommands(command);
     for (int i = 0; i < nested.size(); i++) {
@@ -418,9 +431,7 @@ public enum CommandOperation implements Operation<Command> {
     return bytes;
   }
 
-  /**
-   * Returns the total size of the command's keys, values, parts and note (a payload for watchers).
-   */
+  /** Returns the total size of the command's keys, values, parts and note. */
   public int bytes(Command command) {
     return key(command).size()
         + valueBytes(command)

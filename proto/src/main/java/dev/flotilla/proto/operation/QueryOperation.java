@@ -42,8 +42,10 @@ public enum QueryOperation implements Operation<Query> {
     }
   },
 
+  /** Reads recent key changes, for watchers. */
   EVENTS("events", Levels.V0_1, false),
 
+  /** Returns the range of revisions that {@link #EVENTS} can read. */
   STATE("state", Levels.V0_1, false),
 
   /** Evaluates one group's part of a read-only transaction. */
@@ -60,6 +62,7 @@ public enum QueryOperation implements Operation<Query> {
   /** Lists the locks and commit decisions of unfinished transactions. */
   UNFINISHED("unfinished", Levels.V0_4, false),
 
+  /** Totals the sizes of the keys in a range. */
   SIZES("sizes", Levels.V0_5, false) {
     @Override
     KeyInterval keys(Query query) {
@@ -68,6 +71,7 @@ public enum QueryOperation implements Operation<Query> {
     }
   },
 
+  /** Counts the keys of the Redis databases. */
   COUNT("count", Levels.V0_6, false),
   /** Lists the Redis hashes that have expired fields to remove. */
   DUE_KEYS("due_keys", Levels.V0_6, false),

@@ -19,7 +19,9 @@ public final class QuotaRules {
         : QuotaMeasure.QUOTA_MEASURE_LEGACY;
   }
 
-  /** Returns the measure that covers the evictable keys, in which eviction goals are expressed. */
+  /**
+   * Returns the measure that covers the evictable keys, in which the amount to evict is expressed.
+   */
   public static QuotaMeasure evictableMeasure(QuotaRule rule) {
     return rule.getOnlyVolatile() ? QuotaMeasure.QUOTA_MEASURE_VOLATILE : enforcedMeasure(rule);
   }
@@ -40,7 +42,8 @@ public final class QuotaRules {
 
   /**
    * Returns whether nothing grows except possibly key names. Even an overfull quota accepts such
-   * growth, because job queues dequeue by renaming keys, and the maximum key length bounds it.
+   * growth, because Redis job queue libraries dequeue by renaming keys, and the maximum key length
+   * bounds it.
    */
   public static boolean onlyRenames(QuotaGrowth growth) {
     return growth.getKeys() <= 0 && growth.getContentBytes() <= 0;

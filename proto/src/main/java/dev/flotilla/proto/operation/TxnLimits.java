@@ -25,7 +25,8 @@ public final class TxnLimits {
 
   /**
    * The maximum size of the keys and values that a transaction carries, and of the values that it
-   * returns. The limit allows for the largest value plus the keys, notes and pages written with it.
+   * returns. The limit allows for the largest value plus the keys, parts and notes ({@link
+   * #MAX_NOTE_BYTES}) written with it.
    */
   public static final int MAX_BYTES = ValueLimits.MAX_BYTES + (512 << 10);
 
@@ -42,8 +43,8 @@ public final class TxnLimits {
   public static final int MAX_PARTS = 65_536;
 
   /**
-   * The encoding overhead that each part edit, splice and part read counts towards {@link
-   * #MAX_BYTES}, in addition to its content.
+   * The encoding overhead that each part edit, splice (a replacement of a byte range within a part)
+   * and part read counts towards {@link #MAX_BYTES}, in addition to its content.
    */
   public static final int PART_OVERHEAD_BYTES = 20;
 
@@ -69,8 +70,8 @@ public final class TxnLimits {
   public static final int MAX_LOCKED_KEYS = 65_536;
 
   /**
-   * The maximum number of commit decisions that one Forget step deletes, and of entries in a page
-   * of locks and decisions.
+   * The maximum number of finished transactions' commit decisions that one step deletes, and of
+   * entries in one response that lists locks and decisions.
    */
   public static final int MAX_ATTEMPTS = 1_000;
 
@@ -81,8 +82,8 @@ public final class TxnLimits {
   public static final long MAX_BALLOT = 1L << 62;
 
   /**
-   * The ballot of all large transactions. Because it is the lowest, an ordinary transaction
-   * releases its locks on a conflict.
+   * The ballot of all large transactions. This is the lowest ballot, so a large transaction counts
+   * as the oldest, and a conflicting ordinary transaction must release its locks.
    */
   public static final long LARGE_BALLOT = 1;
 
@@ -93,7 +94,7 @@ public final class TxnLimits {
   public static final int MAX_LARGE_STEP_RECORDS = 1_024;
 
   /**
-   * The number of records from which a step delays other clients noticeably, and is therefore
+   * The number of keys or pages from which a step delays other clients noticeably, and is therefore
    * throttled.
    */
   public static final int HEAVY_STEP_RECORDS = 100;

@@ -16,7 +16,8 @@ import java.io.IOException;
  * package-info.java} of {@code redis.tree} defines the format.
  */
 public final class KeyBytes {
-  // The field widths of a child entry in an inner page.
+  // The widths in bytes of the fields with which an inner page describes a child: its part number
+  // and entry count, the total size of its leaves, and a random version tag.
   private static final int NUMBER_AND_COUNT_WIDTH = 11;
   private static final int LEAF_SIZE_WIDTH = 6;
   private static final int VERSION_STAMP_WIDTH = 8;
@@ -40,9 +41,10 @@ public final class KeyBytes {
   }
 
   /**
-   * Returns the size that release 0.5 computes. That release misreads a root with auxiliary trees,
-   * and so misses the entries of a stream that has consumer groups. Stored counts and the evictions
-   * in old logs depend on this result, so it must never change.
+   * Returns the size that release 0.5 computes. That release misreads a root with auxiliary trees
+   * (which store a Redis stream's consumer groups), and so misses the entries of such a stream.
+   * Stored quota usage and the evictions in old Raft logs depend on this result, so it must never
+   * change.
    */
   public static long ofCollectionLegacy(ByteString root) {
     return ofRoot(root, Integer.MAX_VALUE);

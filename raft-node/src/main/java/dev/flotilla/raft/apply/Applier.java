@@ -72,7 +72,7 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
     this.listener = listener;
     this.metrics = metrics;
     this.handles = handles;
-    // The first pass reports each state machine's position and next scheduled command.
+    // The first pass reports each state machine's position and timer; see publish().
     handles.values().forEach(this::markDirty);
   }
 
@@ -322,6 +322,7 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
           replyTimeout(call);
           continue;
         }
+        // TTLs are checked against the group's replicated wall-clock time.
         byte[] result = call.runQuery(handle.machine, query.groupMillis());
         if (query.leaseEndNanos() != Long.MAX_VALUE && clock.nanoTime() >= query.leaseEndNanos()) {
           // The lease ended during the read, so another leader may have committed newer writes
@@ -475,7 +476,8 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
   }
 
   /**
-   * Reports the applied position and the next scheduled command to the event loop, if they changed.
+   * Reports changes of the applied position and the wake to the event loop. A wake is the state
+   * machine's timer: the next command that it has scheduled for the leader to propose.
    */
   private void publish(StateMachineHandle handle) {
     if (handle.failure != null) {

@@ -52,6 +52,7 @@ public sealed interface ApplyEvent {
   record CheckpointTaken(int group, String staging, AppliedPosition position)
       implements OfReplica {}
 
+  /** A checkpoint has been checksummed and stored as a snapshot, and can be sent to peers. */
   record SnapshotPublished(int group, StoredSnapshot snapshot) implements OfReplica {}
 
   record SnapshotFailed(int group, String reason) implements OfReplica {}

@@ -24,7 +24,9 @@ public final class EntryPages {
           new CommittedEntry(
               entry.index(),
               entry.term(),
+              // The leader's wall-clock timestamp.
               entry.stampMillis(),
+              // Commands that do not come from clients are internal, and may be privileged.
               command && CommandFrame.isFromClients(entry.payload()),
               commands));
     }

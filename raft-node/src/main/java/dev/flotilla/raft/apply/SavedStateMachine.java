@@ -62,6 +62,9 @@ public final class SavedStateMachine implements StateMachine {
     return results;
   }
 
+  /**
+   * Answers a query. A simple state machine has no use for the group's replicated wall-clock time.
+   */
   @Override
   public byte[] query(byte[] query, long groupMillis) {
     return state.query(query);
@@ -145,6 +148,7 @@ public final class SavedStateMachine implements StateMachine {
     return Integer.toUnsignedLong(checksum(serialize()));
   }
 
+  /** Returns empty, because a simple state machine schedules no timed commands. */
   @Override
   public Optional<Wake> wake() {
     return Optional.empty();

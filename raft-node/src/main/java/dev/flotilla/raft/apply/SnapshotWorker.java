@@ -194,6 +194,7 @@ public final class SnapshotWorker implements SnapshotExchange.Listener {
       onPublishFailed(group, publication.base(), e);
       return;
     }
+    // Keep only the newest snapshot.
     prune(group, () -> store.prune(1));
   }
 

@@ -83,10 +83,12 @@ public final class NodeAssembly implements NodeProvider {
       resources.push(
           NodeServer.start(
               NodeAddress.parse(options.addressOf(options.node(), "")),
+              // The topology that clients receive, to which the server adds the groups' members.
               () -> ClusterLayout.newBuilder().setClusterId(clusterId).build(),
               transport,
               threads.runtime,
               network,
+              // Callers on other machines may not transfer leadership or change members.
               false));
       NodeThreads started = threads;
       return new Running(started.runtime, () -> stop(started, resources));

@@ -184,7 +184,7 @@ final class ConfigChange {
     }
     boolean leaderRemoved = !effective.isVoter(replica.self);
     if (leaderRemoved || followers.all().size() != effective.all().size() - 1) {
-      rounds.send(false); // removed nodes learn that their removal is committed
+      rounds.send(false); // heartbeats tell removed nodes that their removal is committed
     }
     if (leaderRemoved) {
       stepDown();

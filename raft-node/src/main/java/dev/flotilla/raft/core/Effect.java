@@ -70,8 +70,8 @@ public sealed interface Effect {
   record SnapshotNeeded(int peer) implements Effect {}
 
   /**
-   * Replaces state and log by the received snapshot: first reset the log to start after {@code
-   * base}, then install the snapshot into the state machine.
+   * Replaces state and log by the received snapshot, whose log position is {@code base}: first
+   * reset the log to start after that position, then install the snapshot into the state machine.
    */
   record InstallSnapshot(SnapshotMeta base) implements Effect {}
 

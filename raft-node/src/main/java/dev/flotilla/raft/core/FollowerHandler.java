@@ -78,6 +78,7 @@ final class FollowerHandler {
       refuse(request);
       return;
     }
+    // Entries with the same index and term but different checksums mean that a log is corrupt.
     long difference =
         log.firstDifference(request.prevIndex(), request.prevChain(), request.entries());
     if (difference >= 0) {
@@ -140,6 +141,9 @@ final class FollowerHandler {
     return true;
   }
 
+  /**
+   * Acknowledges an append. The reply's rejected index, hint index and hint term are unused, and 0.
+   */
   private void accept(AppendEntries request, long matchIndex) {
     replica.out.sendWhenDurable(
         new AppendEntriesReply(

@@ -107,6 +107,10 @@ final class HeartbeatRounds {
     }
   }
 
+  /**
+   * Creates a heartbeat for one incarnation of the follower (its random id, which changes when it
+   * loses its data).
+   */
   private Message.Heartbeat heartbeatTo(Progress progress, boolean quiesce) {
     // Cap the commit index at the match index, above which the follower's log may differ from ours
     // (hazard H20).

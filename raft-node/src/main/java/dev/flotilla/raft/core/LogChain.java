@@ -49,7 +49,7 @@ final class LogChain {
     values[0] = base.chain();
   }
 
-  /** Extends the checksum {@code previous} by one entry. */
+  /** Extends the checksum {@code previous} by one entry's kind, term, timestamp and payload. */
   int extend(int previous, Entry entry) {
     if (previous == UNKNOWN) {
       return UNKNOWN;

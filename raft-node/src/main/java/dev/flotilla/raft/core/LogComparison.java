@@ -72,6 +72,7 @@ final class LogComparison {
     }
     progress.mismatchIndex = index;
     progress.matchIndex = 0;
+    // Probe again after the mismatch or the log's start, once a later heartbeat is acknowledged.
     progress.toProbe(Math.max(index, log.base().index()) + 1);
     progress.pause(round);
     if (replica.committedInTerm()) {

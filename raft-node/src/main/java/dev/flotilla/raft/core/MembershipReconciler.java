@@ -189,9 +189,9 @@ final class MembershipReconciler {
   }
 
   /**
-   * Returns whether another incarnation has sent messages as this node for an election timeout, and
-   * still does, while the registered one was unresponsive. A delayed message from an earlier
-   * incarnation is not enough.
+   * Returns whether an unknown (unregistered) incarnation has sent messages as this node for an
+   * election timeout, and still does, while the registered one was unresponsive. A delayed message
+   * from an earlier incarnation is not enough.
    */
   private boolean isReplaced(Progress progress) {
     long now = replica.nowNanos;

@@ -87,6 +87,7 @@ final class Progress {
 
   long unknownPeerLastSeenNanos = NEVER;
 
+  /** Tracks whether a learner has caught up enough to be promoted. */
   final CatchUp catchUp;
 
   Progress(int node, long incarnation, long nextIndex, RaftOptions options, long nowNanos) {

@@ -70,7 +70,8 @@ final class ProgressTracker {
         new Progress(
             node, incarnation, replica.log.lastIndex() + 1, replica.options, replica.nowNanos);
     progress.inflights.setRoundTrip(replica.rttNanos.applyAsLong(node));
-    // Until the follower replies, assume that it may lack any entry.
+    // Until the follower replies, assume that it may lack any entry of the log. Compaction may
+    // retain the entries above the pinned index for the follower.
     progress.pinnedIndex = replica.log.base().index();
     return progress;
   }

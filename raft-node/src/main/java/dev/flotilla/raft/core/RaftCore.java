@@ -44,13 +44,19 @@ public final class RaftCore {
   private final ProgressTracker followers;
   private final HeartbeatRounds rounds;
   private final Quiescence quiescence;
+
+  /** Decides when to send snapshots, and how far to compact the log. */
   private final ReplicationPlan plan;
+
   private final Replication replication;
   private final LeadershipTransfer transfer;
   private final ReadIndex reads;
   private final Election election;
   private final FollowerHandler follower;
+
+  /** Handles logs whose checksums differ at the same index and term. */
   private final LogComparison comparison;
+
   private final ConfigChange configChange;
   private final MembershipReconciler reconciler;
   private final StaleReplicaFilter staleReplicas;
@@ -65,7 +71,7 @@ public final class RaftCore {
   private boolean stopped;
 
   /**
-   * Creates the replica; {@code rttNanos} gives round-trip times to nodes in other sites.
+   * Creates the replica; {@code rttNanos} gives round-trip times to other data centres.
    *
    * @throws IllegalStateException if the recovered state is inconsistent: the replica may have lost
    *     a vote or an acknowledged entry, and must neither vote nor serve
@@ -518,7 +524,7 @@ public final class RaftCore {
   }
 
   /**
-   * Returns the entries {@code from..to}, which {@link Effect.ApplyUpTo} must have covered: at
+   * Returns the entries {@code from..to}, which {@link Effect.ApplyUpTo} must have announced: at
    * least one, and otherwise as many as fit into {@code maxBytes}.
    *
    * @throws IllegalStateException if the entries are not in the log

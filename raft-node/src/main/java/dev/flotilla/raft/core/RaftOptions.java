@@ -37,6 +37,12 @@ public record RaftOptions(
 
   private static final long MILLIS = 1_000_000L;
 
+  /**
+   * The defaults: a heartbeat every 50 ms, and elections after 500 to 1,000 ms, or within 150 ms of
+   * a broken connection. Appends have up to 1 MiB, with 8 MiB or 256 appends in flight, 32 MiB
+   * uncommitted and 8 MiB cached. A leadership transfer may take a second. Lease reads (with a
+   * margin of 100 ms) and quiescence are off.
+   */
   public static final RaftOptions DEFAULT =
       new RaftOptions(
           50 * MILLIS,

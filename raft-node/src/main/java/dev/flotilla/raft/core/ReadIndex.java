@@ -88,7 +88,10 @@ final class ReadIndex {
     return replica.nowNanos < leaseEndNanos();
   }
 
-  /** Returns the end of the lease for reads; {@link Progress#NEVER} when there is none. */
+  /**
+   * Returns the end of the lease for reads, or {@link Progress#NEVER} if there is none. A leader
+   * that has sent TimeoutNow forfeits its lease for the rest of the term.
+   */
   long leaseEndNanos() {
     boolean leased =
         replica.isLeader()
@@ -99,8 +102,8 @@ final class ReadIndex {
   }
 
   /**
-   * Sends a heartbeat round, and attaches the waiting reads to it if an entry of this term is
-   * committed.
+   * Sends an ordinary heartbeat round, and attaches the waiting reads to it if an entry of this
+   * term is committed.
    */
   void startRound() {
     rounds.send(false);

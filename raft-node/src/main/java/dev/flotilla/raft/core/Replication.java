@@ -20,7 +20,10 @@ final class Replication {
   private final ReplicaState replica;
   private final ProgressTracker followers;
   private final HeartbeatRounds rounds;
+
+  /** Decides whether a follower is sent entries, a snapshot or nothing. */
   private final ReplicationPlan plan;
+
   private final UncommittedBytes uncommitted = new UncommittedBytes();
   private final IntToLongFunction matchIndexOf;
 

@@ -118,6 +118,10 @@ final class ReplicationPlan {
     return index < replica.log.base().index() ? Long.MAX_VALUE : index;
   }
 
+  /**
+   * Compacts up to the requested index, but not beyond the entries that followers still need, or
+   * the announced index (the last that the node may apply).
+   */
   void compactNow() {
     long index = Math.min(requestedIndex, replica.commitment.announcedIndex());
     for (Progress progress : followers.all()) {

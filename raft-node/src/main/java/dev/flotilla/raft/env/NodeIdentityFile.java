@@ -168,6 +168,7 @@ public final class NodeIdentityFile {
   }
 
   private void write() throws IOException {
+    // Formats and feature levels share their numbers: release 0.1 has number 2.
     boolean isFormat2 = format == Levels.V0_1;
     String text =
         "flotilla-node "

@@ -50,10 +50,10 @@ public interface StateMachine extends AutoCloseable {
   }
 
   /**
-   * Answers a roll call (a client's own ReadIndex-style quorum check, which confirms the leader and
-   * returns the invalidated keys) from the leader's current state. No quorum has confirmed the
-   * leadership or the leader's time yet; the client confirms the leadership. A malformed request
-   * gets an error result.
+   * Answers a roll call from the leader's current state. A roll call is a ReadIndex-style quorum
+   * check that a caching client runs itself, to confirm the leader and learn which of its cached
+   * keys have changed. No quorum has confirmed the leadership or the leader's time yet; the client
+   * confirms the leadership. A malformed request gets an error result.
    */
   default byte[] rollCall(byte[] request) {
     return new byte[0];
@@ -139,15 +139,16 @@ public interface StateMachine extends AutoCloseable {
    *
    * @param locks the number of locked keys
    * @param decisions the number of committed transactions whose locks may not be resolved yet
-   * @param lockedSinceMillis the group time at which the oldest lock was taken, or 0 if there is no
-   *     lock or only a copy of another group's lock
+   * @param lockedSinceMillis the group time at which the oldest lock in a slot that this group owns
+   *     was taken, or 0 if there is none. During a slot migration, a group may also store locks of
+   *     slots that it does not own
    */
   record Unfinished(long locks, long decisions, long lockedSinceMillis) {
     public static final Unfinished NONE = new Unfinished(0, 0, 0);
 
     /**
-     * Returns whether nothing is unfinished. The lock time is checked too, because the primary lock
-     * of a large transaction may cover no key.
+     * Returns whether nothing is unfinished. The lock time is checked too, because a transaction
+     * that spans several log entries may hold a lock that covers no key.
      */
     public boolean isEmpty() {
       return locks == 0 && decisions == 0 && lockedSinceMillis == 0;

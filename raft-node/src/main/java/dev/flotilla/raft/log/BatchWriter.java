@@ -104,7 +104,10 @@ final class BatchWriter {
     put(RecordType.HARD_STATE, (byte) 0, group, state.term(), state.vote(), 0, NO_PAYLOAD);
   }
 
-  /** Writes a CREATE, COMPACT or RESET record. */
+  /**
+   * Writes a record that sets a group's base: CREATE (a new log), COMPACT, or RESET (after a
+   * snapshot).
+   */
   void putBase(RecordType type, int group, SnapshotMeta base) throws IOException {
     byte[] membership = MembershipCodec.encode(base.membership());
     put(type, (byte) 0, group, base.term(), base.index(), base.chain(), membership);
@@ -161,6 +164,12 @@ final class BatchWriter {
         payload.array());
   }
 
+  /**
+   * Buffers a record, and returns its location. Fields that the record type does not use are 0.
+   *
+   * @param index a log index, the vote of a hard state, or the number of groups in a checkpoint
+   * @param timestampOrChecksum the timestamp of an entry, or the log's checksum at a base
+   */
   private long put(
       RecordType type,
       byte kind,
@@ -192,8 +201,8 @@ final class BatchWriter {
 
   /**
    * Writes and syncs everything buffered. Until the first sync, all records go into one batch,
-   * however large. That batch rewrites the records of the last sync before the restart, and must
-   * replace them atomically.
+   * however large. Recovery uses that batch to rewrite the records of the last sync before the
+   * restart, which may exist only in the kernel's cache, and must replace them atomically.
    */
   void sync() throws IOException {
     if (buffer.position() > LogFormat.BATCH_HEADER_BYTES) {

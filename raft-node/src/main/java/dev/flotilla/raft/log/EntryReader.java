@@ -100,6 +100,7 @@ final class EntryReader {
     }
     byte[] payload = new byte[record.payloadLength()];
     record.payload().get(payload);
+    // In an entry's record, the dual-purpose field holds the timestamp.
     return new Entry(index, record.term(), kind, record.timestampOrChecksum(), payload);
   }
 }

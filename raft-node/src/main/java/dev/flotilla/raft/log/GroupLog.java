@@ -10,8 +10,8 @@ import java.util.List;
 
 /**
  * A group's Raft log, stored in the write-ahead log that all groups of a node share. Writes are
- * buffered until {@link WriteAheadLog#sync()}. A log's base is the position just before its first
- * entry.
+ * buffered until {@link WriteAheadLog#sync()}. A failed write poisons the shared log, so that all
+ * later calls fail too. A log's base is the position just before its first entry.
  */
 public final class GroupLog implements LogReader {
   private final WriteAheadLog log;

@@ -160,6 +160,7 @@ public final class LogRepair implements AutoCloseable {
       throws IOException {
     to.setHardState(from.hardState());
     log.sync();
+    // The base is the position just before the log's first entry.
     SnapshotMeta base = from.base();
     long next = base.index() + 1;
     while (next <= from.lastIndex()) {

@@ -15,7 +15,8 @@ import java.util.TreeMap;
 /**
  * Rebuilds every group's state from the records of the write-ahead log, in write order.
  *
- * <p>A checkpoint lists each group's snapshot metadata, hard state and last index. The first one
+ * <p>Each segment begins with a checkpoint, which lists each group's base (the position just before
+ * its first entry, with the log's checksum there), hard state and last index. The first checkpoint
  * gives the initial state; every later one must agree with the state replayed so far. Entries in
  * deleted segments are marked absent. By the end, all of them must have been compacted, reset or
  * replaced.

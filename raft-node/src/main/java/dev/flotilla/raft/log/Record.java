@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A view of one write-ahead log record in a buffer. A base is the position just before the first
- * entry of a group's log.
+ * entry of a group's log. A checkpoint is the summary of all groups at the start of a segment.
  *
  * @param type the record type, or null if its code is unknown
  * @param kind the code of an entry's kind

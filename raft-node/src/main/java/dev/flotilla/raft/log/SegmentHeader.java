@@ -15,6 +15,10 @@ import java.nio.ByteOrder;
 final class SegmentHeader {
   private SegmentHeader() {}
 
+  /**
+   * Returns the header of a new segment. In a data directory that still has format 2 ({@code
+   * Levels.V0_1}), the layout is the same but carries the version number that release 0.1 expects.
+   */
   static ByteBuffer encode(LogIdentity identity, long sequence) {
     ByteBuffer header =
         ByteBuffer.allocate(LogFormat.SEGMENT_HEADER_BYTES).order(ByteOrder.LITTLE_ENDIAN);

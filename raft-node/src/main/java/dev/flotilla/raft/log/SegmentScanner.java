@@ -29,6 +29,12 @@ final class SegmentScanner {
     return segment;
   }
 
+  /**
+   * Returns the valid batch at the file position, or null if there is none. A batch's header holds,
+   * by byte offset: magic (0), checksum (4), segment sequence (8), batch number (16), the number
+   * below which all batches had been synced (24), body length (32), and the previous batch's
+   * checksum (36).
+   */
   @Nullable Batch batchAt(long position) throws IOException {
     int header = offsetInWindow(position, LogFormat.BATCH_HEADER_BYTES);
     if (header < 0

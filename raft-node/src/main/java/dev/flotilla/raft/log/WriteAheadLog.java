@@ -111,6 +111,8 @@ public final class WriteAheadLog implements AutoCloseable {
       BatchWriter writer =
           new BatchWriter(options, active, recovery.nextBatch(), recovery.previousCrc(), reserved);
       writer.startSegment(active, replay.groups().values());
+      // The records of the last sync may exist only in the kernel's cache. So they are moved to the
+      // new segment, and their old copy is dropped once that is synced.
       replay.moveTo(active, writer, recovery.held());
       replay.finish(directory);
       unwritten = false;
@@ -134,7 +136,8 @@ public final class WriteAheadLog implements AutoCloseable {
   }
 
   /**
-   * Returns whether the directory holds a log. A node that once had one and finds none has lost it.
+   * Returns whether the directory holds a log, or a repair was interrupted while replacing it. A
+   * node that once had a log and finds none has lost it.
    */
   public static boolean exists(Disk disk, String directory) throws IOException {
     return LogRepair.isReplacing(disk, directory)

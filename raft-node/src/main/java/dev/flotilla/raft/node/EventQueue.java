@@ -27,7 +27,11 @@ public final class EventQueue implements ApplyEvent.Listener {
 
   private static final int MAX_ADMIN_REQUESTS = 256;
 
-  /** A peer's batch, decoded. */
+  /**
+   * A decoded batch of messages from a peer.
+   *
+   * @param report the sending node's status, which is piggybacked on every batch
+   */
   record PeerBatch(int from, PeerReport report, List<GroupMessage> messages, long bytes) {}
 
   /**

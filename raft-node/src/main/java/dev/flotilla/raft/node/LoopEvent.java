@@ -24,6 +24,7 @@ sealed interface LoopEvent {
    * Requests the node's status.
    *
    * @param groups the replicas to include; null for all
+   * @param stateHash whether to include the hash of each state machine's data
    */
   record StatusRequested(
       @Nullable Set<Integer> groups, boolean stateHash, CompletableFuture<NodeStatus> future)
@@ -62,6 +63,8 @@ sealed interface LoopEvent {
   /**
    * Requests a copy of a replica's data, for disaster recovery.
    *
+   * @param stateOnly whether to copy only the state machine's checkpoint, without the later log
+   *     entries
    * @param stopIfEqualTo an earlier copy. If the replica still equals it, the new copy is kept and
    *     the replica deleted
    */
@@ -81,6 +84,7 @@ sealed interface LoopEvent {
    */
   record BackupRequested(Runnable run, Runnable refuse) implements LoopEvent {}
 
+  /** Delivers the addresses that are registered in the cluster metadata, by node id. */
   record AddressesChanged(Map<Integer, String> registered) implements LoopEvent {}
 
   /**

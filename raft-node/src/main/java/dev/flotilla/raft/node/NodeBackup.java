@@ -62,6 +62,7 @@ final class NodeBackup implements BackupHandler {
   public CompletableFuture<HoldReply> hold(HoldRequest request) {
     long millis = Math.min(Integer.toUnsignedLong(request.getLimitMillis()), MAX_HOLD_MILLIS);
     return onLoop(() -> {
+      // The reply's "leads" are the log ends of the groups that this node leads.
       HoldReply.Builder reply = HoldReply.newBuilder();
       for (Replica replica : replicas.values()) {
         replica.cuts.hold(TimeUnit.MILLISECONDS.toNanos(millis)).ifPresent(reply::addLeads);
@@ -166,11 +167,20 @@ final class NodeBackup implements BackupHandler {
     showTargets(Map.of("", TargetRecord.newBuilder().setProgress(progress).build()), clockGroup);
   }
 
+  /**
+   * Sets the backup progress that the node's status reports.
+   *
+   * @param clockGroup the group whose replicated wall clock timestamps the backups
+   */
   @Override
   public void showTargets(Map<String, TargetRecord> targets, int clockGroup) {
     context.retention.setTargets(targets, clockGroup);
   }
 
+  /**
+   * Returns the time of the group's replicated wall clock, and how far it is ahead of the voters'
+   * own clocks.
+   */
   @Override
   public CompletableFuture<Optional<GroupTime>> timeOf(int group) {
     return onLoop(() ->

@@ -231,6 +231,7 @@ public final class NodeLoop {
       case LoopEvent.DeleteRequested requested ->
           replicaSet.delete(requested.group(), requested.incarnation(), requested.done());
       case LoopEvent.SeedBootstrapRequested requested ->
+          // A seed is an uploaded initial state, as in a restore.
           replicaSet.bootstrapFromSeed(requested.spec(), requested.done());
       case LoopEvent.BootstrapRequested requested -> replicaSet.bootstrap(requested.done());
       case LoopEvent.CopyRequested requested ->
@@ -298,11 +299,16 @@ public final class NodeLoop {
   private void peerDisconnected(int node) {
     for (Replica replica : replicas.values()) {
       if (replica.hasMember(node)) {
+        // If the leader is lost, a node whose JVM is less warmed up lets the others campaign first.
         replica.step(new Input.PeerUnreachable(node, context.isColderThan(node)));
       }
     }
   }
 
+  /**
+   * Sends each peer one periodic keep-alive, which replaces the heartbeats of all quiescent (idle)
+   * groups.
+   */
   private void sendKeepAlives() {
     if (context.nowNanos - keepAliveNanos >= 0) {
       long period = context.options.raft().keepAliveNanos();
@@ -472,7 +478,7 @@ public final class NodeLoop {
       replica.close(error, message);
     }
     do {
-      queue.drainInto(input); // adds to what a failed pass has left
+      queue.drainInto(input); // appends to the input left by a failed pass
       for (ClientCall call : input.calls) {
         context.replies.notApplied(call, error, message);
       }

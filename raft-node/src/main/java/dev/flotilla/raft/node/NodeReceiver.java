@@ -48,6 +48,8 @@ final class NodeReceiver implements Transport.Receiver {
       Optional<Message> message = MessageCodec.decode(fromNode, options.node(), encoded);
       if (message.isPresent()) {
         messages.add(
+            // A message carries the sending replica's random id (its incarnation), and may carry
+            // the time of the group's replicated wall clock.
             new EventQueue.GroupMessage(
                 encoded.getGroup(),
                 message.get(),

@@ -67,7 +67,10 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
   private final NodeReceiver receiver;
   private final NodeBackup backup;
   private final NodeMetrics metrics;
+
+  /** Throttles snapshots and backups as the rate of served client requests grows. */
   private final NodeBudget budget;
+
   private final NodeEvents events;
   private final CompletableFuture<Void> bootstrapRequested = new CompletableFuture<>();
   private boolean closed;
@@ -153,6 +156,7 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
             .setResult(result));
   }
 
+  /** Adds a mass deletion, such as FLUSHDB or a delete by prefix, to the audit log. */
   @Override
   public void recordDeletion(MassDeletion deletion) {
     log.info(
@@ -205,6 +209,10 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
     return enqueue(done -> new LoopEvent.SeedBootstrapRequested(spec, done));
   }
 
+  /**
+   * Returns whether the node has no data: all stored replicas are open, started at term 0, and have
+   * never seen a leader.
+   */
   @Override
   public boolean isEmpty() {
     return !replicas.hasHistory
@@ -222,6 +230,10 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
     return enqueue(done -> new LoopEvent.CopyRequested(group, stateOnly, null, done));
   }
 
+  /**
+   * Deletes a replica for disaster recovery and keeps a copy of it, provided that the replica has
+   * not changed since the earlier copy.
+   */
   @Override
   public CompletableFuture<ReplicaCopy> stopReplica(ReplicaCopy earlierCopy) {
     return enqueue(

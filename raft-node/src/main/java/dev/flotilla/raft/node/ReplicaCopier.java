@@ -139,6 +139,7 @@ final class ReplicaCopier {
     }
     List<Entry> entries = log.read(index, last, Applier.PAGE_BYTES);
     for (Entry entry : entries) {
+      // The copy's "term ends" list the last entry of each term.
       int terms = copy.getTermEndsCount();
       if (terms > 0 && copy.getTermEnds(terms - 1).getTerm() == entry.term()) {
         copy.removeTermEnds(terms - 1);

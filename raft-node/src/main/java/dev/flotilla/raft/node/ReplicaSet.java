@@ -131,6 +131,7 @@ final class ReplicaSet {
             spec.maxCommandBytes(),
             replica.stateMachine().machine::acceptsLarge,
             replica.inflight(),
+            // A roll call is a ReadIndex-style quorum check that a client performs itself.
             opened.rollCalls::answer));
   }
 

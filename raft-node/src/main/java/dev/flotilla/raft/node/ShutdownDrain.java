@@ -51,6 +51,7 @@ final class ShutdownDrain {
       replica.drain();
       if (replica.isLeader()) {
         pendingTransfers++;
+        // Target 0 selects the best follower.
         replica.transfers.start(
             0,
             ended -> {

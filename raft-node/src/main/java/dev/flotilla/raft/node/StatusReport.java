@@ -93,11 +93,15 @@ final class StatusReport {
             .addAllMembers(members(core))
             .setMembershipIndex(core.membershipIndex())
             .setMembershipTerm(core.membershipTerm())
+            // Settled means committed and not joint.
             .setMembershipSettled(core.membershipSettled())
             .setOutOfService(replica.outOfService().orElse(""))
+            // The group's replicated wall clock is read through the component that takes consistent
+            // cuts for backups. This is its lead over the voters' own clocks.
             .setTimeAheadMillis(replica.cuts.timeAheadMillis())
             .setKeys(replica.stateSize().keys())
             .setStateBytes(replica.stateSize().bytes());
+    // The locks and decision records of unfinished two-phase commits.
     StateMachine.Unfinished unfinished = replica.unfinished();
     status.setLocks(unfinished.locks()).setDecisions(unfinished.decisions());
     // A follower may still have a lock that its leader has resolved long ago.
@@ -147,9 +151,11 @@ final class StatusReport {
                       && !membership.outgoingVoters().contains(node))
               .setIncarnation(member.incarnation())
               .setAddress(context.addresses.resolve(node, member.address()))
+              // Whether a learner becomes a voter once caught up, and which node it then replaces.
               .setPromote(member.promote())
               .setReplaces(member.replaces());
       for (CoreStatus.PeerStatus peer : core.peers()) {
+        // An unknown incarnation sends messages as this member, but is not the recorded one.
         if (peer.node() == node) {
           status
               .setUnknownIncarnation(peer.unknownIncarnation())

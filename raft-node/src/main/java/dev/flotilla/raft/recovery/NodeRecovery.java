@@ -190,6 +190,8 @@ public final class NodeRecovery {
       AppliedPosition applied = machine.applied();
       Membership membership = stored.membershipAt(applied.index());
       ReplicaIdentity identity = directory.identity();
+      // A replica that replaces a lost one has rejoined once the membership records its
+      // incarnation.
       if (identity.replacement()
           && membership.incarnationOf(options.node()) == identity.incarnation()) {
         directory.clearRejoining();

@@ -115,6 +115,8 @@ final class StateRecovery {
         "its state is at %s of term %s and its log holds %s..%s"
             .formatted(
                 applied.index(), applied.term(), groupLog.base().index() + 1, groupLog.lastIndex());
+    // An incarnation that was just created has neither voted nor acknowledged entries, and can be
+    // kept.
     if (!directory.hasFreshRejoinIdentity()) {
       if (spec.isOnlyMember(nodeId, groupLog.membershipAt(groupLog.lastIndex()))) {
         throw new LogDamagedException(

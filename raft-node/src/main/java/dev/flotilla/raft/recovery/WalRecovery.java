@@ -104,7 +104,10 @@ final class WalRecovery {
     }
   }
 
-  /** Returns the configured groups, without those whose directory may be partly deleted. */
+  /**
+   * Returns the configured groups, without those whose directory may be partly deleted because a
+   * deletion or a bootstrap from a seed was interrupted.
+   */
   private Set<Integer> keptGroups() throws IOException {
     Set<Integer> kept = new TreeSet<>(specs.keySet());
     kept.removeAll(Tombstones.unfinished(disk));

@@ -49,6 +49,8 @@ final class ApplyQueue {
   private final RaftCore core;
   private final StateMachineHandle stateMachine;
   private final ClientRequests requests;
+
+  /** The group's replicated wall clock, which is advanced to each entry's timestamp. */
   private final LeaderClock leaderClock;
 
   /** The window's size, which follows that of the log cache and is thus smaller on a small heap. */
@@ -62,7 +64,7 @@ final class ApplyQueue {
   /** The last entry that is committed and durable. */
   private long targetIndex;
 
-  /** The last entry submitted to the applier; never above the target. */
+  /** The last entry submitted to the applier; never above {@link #targetIndex}. */
   private long submittedIndex;
 
   private long submittedBytes;

@@ -74,6 +74,7 @@ record BackupAges(
             })
             .toList();
     evaluated.forEach(each -> all.addTargets(each.status));
+    // Gaps are missing ranges of the archived log. Spooled bytes wait on a local disk for upload.
     for (TargetRecord target : targets.values()) {
       all.setGaps(all.getGaps() + target.getProgress().getGaps())
           .setSpooledBytes(all.getSpooledBytes() + target.getProgress().getSpooledBytes());
@@ -128,8 +129,10 @@ record BackupAges(
 
   /**
    * Returns the age of a restore point. If the group's clock was ahead of the wall clocks, the wall
-   * clock is consulted too, because such a clock runs slowly and stands still while the group is
-   * down.
+   * clock is consulted too, because a clock that is ahead runs slowly and stands still while the
+   * group is down.
+   *
+   * @param aheadMillis how far the group's clock was ahead when the restore point was recorded
    */
   private long age(long timestamp, long aheadMillis) {
     long byGroup = groupMillis.orElse(wallMillis) - timestamp;
@@ -143,6 +146,7 @@ record BackupAges(
     return timestamp > now + CLOCK_SKEW_MILLIS;
   }
 
+  /** Returns the timestamp of the target's newest restore point, or 0 if there is none. */
   private static long restorableMillis(TargetRecord target) {
     ArchiveProgress progress = target.getProgress();
     long timestamp = Math.max(progress.getRestorableMillis(), progress.getBackupMillis());

@@ -49,6 +49,7 @@ public final class LeadershipTransfers {
             ? DEFAULT_TIMEOUT_MILLIS
             : Math.min(MAX_TIMEOUT_MILLIS, Integer.toUnsignedLong(parameters.getTimeoutMillis()));
     Request request = new Request(nowNanos + millis * NANOS_PER_MILLI, future);
+    // Group 0 selects all groups that this node leads.
     if (parameters.getGroup() == 0) {
       for (Replica replica : replicas.values()) {
         if (replica.isLeader()) {

@@ -40,6 +40,8 @@ public final class LogRetention {
         .allMatch(target -> target.getProgress().getSerializedSize() == 0)) {
       return Optional.empty();
     }
+    // A replica exposes its group's clock through the component that takes consistent cuts for
+    // backups.
     OptionalLong groupMillis =
         replicas.stream()
             .filter(replica -> replica.group == clockGroup && replica.leader() != 0)

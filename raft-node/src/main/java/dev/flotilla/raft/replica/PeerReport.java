@@ -6,6 +6,7 @@ import dev.flotilla.proto.raft.v1.MessageBatch;
  * The status of the sending node, which is piggybacked on every {@link MessageBatch}.
  *
  * @param wallMillis the sender's wall-clock time, or 0 if unknown
+ * @param keepAlive whether the batch replaces the heartbeats of all idle groups
  */
 public record PeerReport(long wallMillis, boolean diskLow, boolean keepAlive, int uptimeMillis) {
   public static final PeerReport NONE = new PeerReport(0, false, false, 0);

@@ -56,6 +56,7 @@ public final class ReplicaCompaction {
     return new Input.Compact(
         policy.endFlush(index, groupLog, archivedIndex()),
         hasSpace ? transferNanos : 0,
+        // Whether entries may be retained to spare a follower an expensive snapshot.
         hasSpace && (!policy.isForced() || (isLarge && !wasOverLimit)),
         isLarge);
   }

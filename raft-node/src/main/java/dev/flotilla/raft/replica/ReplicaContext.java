@@ -26,8 +26,13 @@ public final class ReplicaContext {
   public final SnapshotWorker snapshots;
   public final DiskSpaceMonitor disk;
   public final NodeEvents events;
+
+  /** The latest wall-clock readings of this node and its peers. */
   final WallClocks wallClocks;
+
+  /** The replicas that have work in the current event-loop iteration. */
   public final ActiveReplicas active = new ActiveReplicas();
+
   final ElectionRateLimiter elections = new ElectionRateLimiter();
   public final LogRetention retention = new LogRetention();
   public final ReplyOutbox replies = new ReplyOutbox();

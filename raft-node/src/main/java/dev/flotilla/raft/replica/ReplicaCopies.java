@@ -30,8 +30,8 @@ import org.slf4j.LoggerFactory;
  * </pre>
  *
  * <p>The incarnation is the replica's random id. Each copy has a checkpoint in {@code state}, the
- * later entries in {@code log}, and its description in {@code COPY}. A copy moves to {@code
- * listKept} only when it is complete and durable.
+ * later entries in {@code log}, and its description in {@code COPY}. A copy moves to {@code kept/}
+ * only when it is complete and durable.
  */
 public final class ReplicaCopies {
   private static final Logger log = LoggerFactory.getLogger(ReplicaCopies.class);
@@ -82,7 +82,10 @@ public final class ReplicaCopies {
     return FILE.matcher(name).matches();
   }
 
-  /** Returns the position of a copy's last entry. */
+  /**
+   * Returns the position of a copy's last entry. The description lists the last entry of each term
+   * ("term ends") after the checkpoint's position ("state").
+   */
   public static LogPosition endOf(ReplicaCopy copy) {
     return copy.getTermEndsCount() == 0 ? copy.getState() : copy.getTermEndsList().getLast();
   }

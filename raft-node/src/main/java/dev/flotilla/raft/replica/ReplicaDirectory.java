@@ -16,8 +16,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The directory of one replica, {@code groups/g<id>}. The directory contains {@code replica-a} and
- * {@code replica-b} (two copies of identity, term and vote), {@code statePath} and {@code
- * snapshotsPath}.
+ * {@code replica-b} (two copies of identity, term and vote), {@code state/} and {@code snapshots/}.
  *
  * <p>An incarnation is a replica's random id, which changes when the replica loses its data. The
  * replica is then rejoining until its group has admitted the new incarnation.

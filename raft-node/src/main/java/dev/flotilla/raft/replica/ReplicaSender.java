@@ -21,7 +21,10 @@ final class ReplicaSender {
   private final PeerOutbox peers;
   private final int group;
   private final long incarnation;
+
+  /** The group's replicated wall clock, whose time is sent with heartbeats and vote replies. */
   private final LeaderClock leaderClock;
+
   private final GroupMetrics metrics;
 
   /**

@@ -42,7 +42,10 @@ public final class RollCallResponder {
 
   private final CoreView core;
   private final long incarnation;
+
+  /** The group's replicated wall clock. */
   private final LeaderClock clock;
+
   private final StateMachineHandle stateMachine;
   private final ApplyExecutor applier;
   private final RandomGenerator random;
@@ -56,6 +59,8 @@ public final class RollCallResponder {
 
   // Confined to the node's event loop thread.
   private Membership publishedMembership = Membership.EMPTY;
+
+  /** A random id that is renewed each time this replica becomes the leader. */
   private long leadershipId;
 
   RollCallResponder(
@@ -122,7 +127,10 @@ public final class RollCallResponder {
     stopped = true;
   }
 
-  /** Answers a roll call, from any thread. The caller must flush the call's channel. */
+  /**
+   * Answers a roll call, from any thread. An empty request queries only a voter's term; any other
+   * is a query for the leader's state machine. The caller must flush the call's channel.
+   */
   public void answer(ClientCall call) {
     PublishedState current = published;
     Reply.Builder reply =

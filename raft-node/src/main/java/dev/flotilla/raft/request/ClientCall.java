@@ -178,6 +178,7 @@ public final class ClientCall {
       }
       return machine.rollCall(query);
     }
+    // queryOwn() serves the cluster's internal queries, which may be privileged.
     return internal ? machine.queryOwn(query, groupMillis) : machine.query(query, groupMillis);
   }
 

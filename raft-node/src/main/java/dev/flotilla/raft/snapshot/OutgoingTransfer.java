@@ -305,6 +305,7 @@ final class OutgoingTransfer implements AutoCloseable {
       lastSentNanos = nowNanos;
       context.bucket().take(data.size());
       long maxDelayNanos = data.size() * 1_000_000_000L / MIN_BYTES_PER_SECOND;
+      // Charging the background budget (no work time, only bytes) returns the delay to observe.
       throttledUntilNanos =
           nowNanos + Math.min(context.budget().spend(0, data.size()), maxDelayNanos);
       inFlight.addLast(new SentChunk(next, nowNanos, inFlight.size() + 1));

@@ -40,8 +40,11 @@ public final class SnapshotStore {
           Comparator.comparingLong(SnapshotMeta::index).thenComparingLong(SnapshotMeta::term));
 
   /**
-   * A complete snapshot at the log position {@code base}. {@code directory} is relative to the
-   * node's data directory.
+   * A complete snapshot.
+   *
+   * @param base the snapshot's log position, with the membership and the log's chained checksum
+   *     ("chain") at that position
+   * @param directory the path relative to the node's data directory
    */
   public record StoredSnapshot(SnapshotManifest manifest, SnapshotMeta base, String directory) {
     /** Returns the total size of the snapshot's files. */

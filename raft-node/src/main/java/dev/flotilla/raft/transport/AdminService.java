@@ -93,11 +93,13 @@ final class AdminService extends AdminGrpc.AdminImplBase {
         .setHeapBytes(Runtime.getRuntime().maxMemory())
         .addAllOldClients(oldClients.get())
         .addAllBalancers(balancers.list())
+        // The failing background tasks of this process and of its process supervisor.
         .addAllFailingTasks(Tasks.PROCESS.failing())
         .addAllFailingTasks(balancers.failingTasksOfSupervisor())
         .build();
   }
 
+  /** Adds a mass deletion, such as FLUSHDB or a delete by prefix, to the node's audit log. */
   @Override
   public void recordDeletion(MassDeletion request, StreamObserver<RecordDeletionReply> reply) {
     if (request.getSerializedSize() > MAX_DELETION_BYTES) {
@@ -173,6 +175,8 @@ final class AdminService extends AdminGrpc.AdminImplBase {
                   caller,
                   "bootstrap its groups",
                   bootstrapped ? "bootstrapped" : "already bootstrapped");
+              // Despite its name, the field says whether groups were bootstrapped. Nothing
+              // restarts.
               return BootstrapReply.newBuilder().setRestarts(bootstrapped).build();
             }),
         reply);

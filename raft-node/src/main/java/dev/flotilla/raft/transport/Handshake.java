@@ -80,7 +80,7 @@ record Handshake(
     if (hello.getNode() != expected) {
       return Optional.of("node %d answered for node %d".formatted(hello.getNode(), expected));
     }
-    // A removed node may have been declared lost, and may still act on its groups' old memberships.
+    // A removed node may still be running, and act on its groups' old memberships.
     if (Long.valueOf(hello.getIncarnation()).equals(removed.get(expected))) {
       return Optional.of("node %d was removed from the cluster".formatted(expected));
     }

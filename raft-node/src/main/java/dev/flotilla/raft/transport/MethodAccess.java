@@ -51,11 +51,13 @@ final class MethodAccess implements ServerInterceptor {
       Map.ofEntries(
           allow(PeerGrpc.getMessagesMethod(), NODE),
           allow(PeerGrpc.getBulkMethod(), NODE),
+          // Pulses are out-of-band heartbeats between data centres.
           allow(PeerGrpc.getPulsesMethod(), NODE),
           // Nodes are clients too: leaders record their groups' members in the metadata group.
           allow(ClientGrpc.getExchangeMethod(), NODE, BALANCER, ADMIN, CLIENT),
           allow(ControlGrpc.getExchangeMethod(), NODE),
           allow(HeartbeatsGrpc.getExchangeMethod(), NODE, BALANCER),
+          // This service aggregates the balancers' load reports.
           allow(LoadBoardsGrpc.getPostMethod(), BALANCER),
           allow(LoadBoardsGrpc.getReadMethod(), BALANCER, ADMIN),
           allow(ClientGrpc.getLayoutMethod(), NODE, BALANCER, ADMIN, CLIENT, MONITOR, BACKUP),
@@ -66,6 +68,8 @@ final class MethodAccess implements ServerInterceptor {
           allow(AdminGrpc.getTransferLeadershipMethod(), BALANCER, ADMIN),
           allow(AdminGrpc.getChangeMembersMethod(), NODE, BALANCER, ADMIN),
           allow(AdminGrpc.getRaiseFormatMethod(), BALANCER, ADMIN),
+          // A restore uploads a group's initial state (a seed). Seal completes the upload, and
+          // Found bootstraps the replica from it.
           allow(RestoreGrpc.getBeginMethod(), BALANCER, ADMIN),
           allow(RestoreGrpc.getWriteMethod(), BALANCER, ADMIN),
           allow(RestoreGrpc.getSealMethod(), BALANCER, ADMIN),
@@ -78,10 +82,12 @@ final class MethodAccess implements ServerInterceptor {
           allow(RecoveryGrpc.getReadCopyMethod(), BALANCER, ADMIN),
           allow(RecoveryGrpc.getDropCopyMethod(), BALANCER, ADMIN),
           allow(RecoveryGrpc.getStopReplicaMethod(), BALANCER, ADMIN),
+          // A cut is a backup's consistent set of log positions, taken while writes are held back.
           allow(CutsGrpc.getHoldMethod(), NODE),
           allow(CutsGrpc.getReleaseMethod(), NODE),
           allow(BackupSourceGrpc.getTakeCutMethod(), BACKUP, ADMIN),
           allow(BackupSourceGrpc.getReadLogMethod(), BACKUP, ADMIN),
+          // The record is the state of backups in the metadata group.
           allow(BackupSourceGrpc.getReadRecordMethod(), BACKUP, ADMIN),
           allow(BackupSourceGrpc.getUpdateRecordMethod(), BACKUP, ADMIN),
           // A balancer streams a checkpoint for etcd's snapshot call.

@@ -101,6 +101,7 @@ public final class NodeServer implements AutoCloseable {
             .addService(clients.controlService())
             .addServices(Stream.of(extraServices).map(BindableService::bindService).toList())
             .addService(
+                // The feature level is the cluster-wide version that enables new formats.
                 new AdminService(
                     layout.get().getClusterId(),
                     node,

@@ -30,7 +30,9 @@ final class Peer {
   /** The link for pulses, which is dialed only if the peer is in another data centre. */
   private final PeerLink<MessageBatch> pulses;
 
+  /** Measures the round-trip time, to detect a peer in another data centre. */
   private final PeerDistance distance;
+
   private final Receiver receiver;
 
   /** The dialers of the links, or an empty list while this node does not dial the peer. */

@@ -15,7 +15,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The gRPC service that accepts streams from peers that dial this node. The first message of a
+ * The gRPC service that accepts streams from peers that dial this node: for Raft messages,
+ * snapshots (bulk) and pulses (out-of-band heartbeats between data centres). The first message of a
  * stream identifies the peer.
  */
 final class PeerService extends PeerGrpc.PeerImplBase {

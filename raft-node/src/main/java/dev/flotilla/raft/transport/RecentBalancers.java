@@ -55,6 +55,7 @@ public final class RecentBalancers {
     balancer
         .getProgramBuilder()
         .setVersion(version.substring(0, Math.min(version.length(), MAX_VERSION_CHARS)))
+        // The highest feature level (cluster-wide format version) that the balancer supports.
         .setNewestLevel(caller.getNewestLevel())
         .setBalancer(true);
     seen.putLast(address, new LastSeen(balancer.build(), nanoTime.getAsLong()));

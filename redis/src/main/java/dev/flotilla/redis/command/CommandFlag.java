@@ -14,7 +14,9 @@ public enum CommandFlag implements CommandTrait {
   NOSCRIPT,
   /** The command may block. This flag is derived from {@link CommandTrait.WaitsFor}. */
   BLOCKING,
+  /** Redis allows the command while it is loading its data. */
   LOADING,
+  /** Redis allows the command on a replica with stale data. */
   STALE,
   /** The command runs in constant or logarithmic time. */
   FAST,

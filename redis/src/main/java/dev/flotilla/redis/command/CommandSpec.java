@@ -54,6 +54,7 @@ public record CommandSpec(
     KeyType awaitedType = null;
     PlainSet.Form plainSet = null;
     CommandTrait.Notifies notifies = null;
+    // The default is the feature level that introduced Redis support.
     int level = Levels.V0_4;
     for (CommandTrait trait : traits) {
       switch (trait) {
@@ -65,11 +66,13 @@ public record CommandSpec(
         case CommandTrait.WaitsFor awaited -> {
           awaitedType = awaited.type();
           flags.add(CommandFlag.BLOCKING);
+          // A barrier runs only after the connection's earlier commands, and delays later ones.
           flags.add(CommandFlag.BARRIER);
         }
       }
     }
     if (flags.contains(CommandFlag.WRITE) && !flags.contains(CommandFlag.DENYOOM)) {
+      // Such a write is assumed to free space, so it is allowed on a full disk.
       flags.add(CommandFlag.MAKES_ROOM);
     }
     String[] nameAndSyntax = usage.split(" ", 2);

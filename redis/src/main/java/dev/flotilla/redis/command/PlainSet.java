@@ -22,6 +22,7 @@ public record PlainSet(ByteString value, long ttlMillis) {
   public enum Form implements CommandTrait {
     /** The value comes first, optionally followed by EX or PX, as in SET. */
     WITH_OPTIONS,
+    /** The TTL precedes the value, as in SETEX. The next constant is the same for PSETEX. */
     SECONDS_FIRST,
     MILLISECONDS_FIRST
   }

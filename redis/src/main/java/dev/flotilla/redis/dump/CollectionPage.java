@@ -37,6 +37,7 @@ public record CollectionPage(KeyType type, long size, List<Element> elements) {
     if (item == null) {
       return Optional.empty();
     }
+    // The last argument generates version IDs for written pages, so a reader never calls it.
     RemoteKey view =
         new RemoteKey(
             cluster,

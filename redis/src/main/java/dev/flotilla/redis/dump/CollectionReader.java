@@ -41,6 +41,8 @@ public final class CollectionReader {
     this.key = key;
     this.initialItem = initialItem;
     this.revision = revision;
+    // The view fetches the pages of the collection's B+tree on demand, and counts the changes of
+    // its root. The last argument generates version IDs for written pages.
     this.view =
         new RemoteKey(
             cluster,

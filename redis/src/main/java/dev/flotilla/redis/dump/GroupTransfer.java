@@ -96,6 +96,10 @@ record GroupTransfer(KeyView view, ByteString key, StreamHeader initialHeader) {
             : () -> readNextGroup(group.name()));
   }
 
+  /**
+   * Returns whether the group still exists with the same internal number, and so was not recreated
+   * under its name.
+   */
   private static boolean stillExists(StreamGroups groups, Group group) {
     Group current = groups.find(group.name());
     return current != null && current.number() == group.number();

@@ -30,6 +30,7 @@ record StreamTransfer(KeyView view, ByteString key) implements ElementTransfer {
     Id end = initialHeader.lastId();
     TreeStream stream = TreeStream.open(view, key);
     long from = after.equals(Id.MIN) ? 0 : stream.countBelow(after, true);
+    // If B+tree pages are missing, this step is repeated after they have been fetched.
     List<TreeStream.Item> items =
         stream.incomplete()
             ? List.of()

@@ -6,7 +6,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A base class for a {@link KeyView} that gives access to one collection's B+trees outside a
- * command. The methods that the trees never call throw {@link UnsupportedOperationException}.
+ * command. The trees store their pages as parts (numbered sub-records of the key). The methods that
+ * the trees never call, such as those that read a part without naming its version, throw {@link
+ * UnsupportedOperationException}.
  */
 abstract class TreeView implements KeyView {
   @Override

@@ -43,10 +43,16 @@ public final class RedisEngine {
   private final IntSupplier maxValueBytes;
   private final InputLimits inputLimits;
   private final EngineEvents events;
+
+  /** Lists a database's keys for commands such as SCAN and KEYS. */
   private final DatabaseListing listing;
+
   private final Waiters waiters;
   private final Broker broker;
+
+  /** The keys for which CLIENT TRACKING sends invalidations. */
   private final TrackedKeys trackedKeys;
+
   private final LaneContext laneContext;
   private final LaneScheduler lanes;
 
@@ -137,6 +143,7 @@ public final class RedisEngine {
         environment,
         link,
         new ReadPath(cache, laneContext, events, newRandom()),
+        // The fast path for SETs that need no read, which bypasses the lanes.
         new DirectSets(laneContext, lanes, link),
         lanes,
         listing,
@@ -166,6 +173,7 @@ public final class RedisEngine {
     return broker.notifications();
   }
 
+  /** Returns the memory budget for the read sets of all batches. */
   ReadMemory memory() {
     return lanes.memory();
   }

@@ -75,6 +75,7 @@ record GeoPoint(double longitude, double latitude) {
 
   private static Reply coordinate(double degrees) {
     String text = round(degrees, REPLY_DECIMALS).stripTrailingZeros().toPlainString();
+    // A bulk string in RESP2, and a double in RESP3.
     return new Reply.Versioned(Reply.bulk(text), Reply.real(Double.parseDouble(text)));
   }
 }

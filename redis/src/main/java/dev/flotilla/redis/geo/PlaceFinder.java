@@ -67,6 +67,7 @@ final class PlaceFinder {
    * does not examine them all.
    */
   List<Place> nearest(long count) {
+    // The count is capped at the number of elements that an ordinary command may return.
     long maxCandidates = SMALL_SCAN_SIZE + 8 * Math.min(count, JobLimits.ORDINARY_ELEMENTS);
     if (size(rankRanges(area)) <= maxCandidates) {
       return all();

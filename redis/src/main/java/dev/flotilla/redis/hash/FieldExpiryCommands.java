@@ -40,7 +40,8 @@ public final class FieldExpiryCommands {
   public static void register(CommandTable.Builder table) {
     table.group(CommandGroup.HASH);
     addWrite(table, "HEXPIRE key seconds", "after a number of seconds", TimeScale.SECONDS);
-    addWrite(table, "HPEXPIRE key milliseconds", "after a number of milliseconds", TimeScale.MILLIS);
+    addWrite(
+        table, "HPEXPIRE key milliseconds", "after a number of milliseconds", TimeScale.MILLIS);
     addWrite(
         table,
         "HEXPIREAT key unix-time-seconds",
@@ -54,7 +55,10 @@ public final class FieldExpiryCommands {
     addRead(table, "HTTL", "the seconds until fields expire", TimeScale.SECONDS);
     addRead(table, "HPTTL", "the milliseconds until fields expire", TimeScale.MILLIS);
     addRead(
-        table, "HEXPIRETIME", "when fields expire, as a Unix time in seconds", TimeScale.UNIX_SECONDS);
+        table,
+        "HEXPIRETIME",
+        "when fields expire, as a Unix time in seconds",
+        TimeScale.UNIX_SECONDS);
     addRead(
         table,
         "HPEXPIRETIME",

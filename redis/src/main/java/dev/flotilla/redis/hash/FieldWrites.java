@@ -167,6 +167,7 @@ final class FieldWrites {
 
   private Reply save(Reply reply) {
     if (newDeadlines > 0) {
+      // If most stored fields are expired, remove some, so that writers cannot outpace cleanup.
       LiveHashes.limitBacklog(hash, newDeadlines);
     }
     hash.save();

@@ -157,6 +157,7 @@ public final class HashCommands {
             READONLY);
   }
 
+  /** Opens the hash, after expiring the fields whose deadline (expiry time) has passed. */
   private static TreeHash open(CommandContext context, List<ByteString> arguments) {
     return LiveHashes.open(context, arguments.get(1));
   }

@@ -42,6 +42,10 @@ public final class HyperLogLogCommands {
 
   private HyperLogLogCommands() {}
 
+  /**
+   * Registers the commands. The {@code READS_STRINGS} flag has their keys' values prefetched,
+   * however large they are.
+   */
   public static void register(CommandTable.Builder table) {
     table
         .group(CommandGroup.HYPERLOGLOG)

@@ -232,6 +232,7 @@ public final class GenericCommands {
     if (item.type() == KeyType.STRING) {
       target.put(to, KeyType.STRING, item.value(), item.expiresAtMillis());
     } else if (!TreeCopy.copy(source, from, target, to)) {
+      // Some of the source's B+tree pages are not loaded. The command runs again once they are.
       throw NotReadYet.INSTANCE;
     } else if (item.expiresAtMillis() != 0) {
       target.expire(to, item.expiresAtMillis());

@@ -34,9 +34,10 @@ public final class ListingCommands {
   private static final int MIN_SCAN_COUNT = 100;
 
   /**
-   * The minimum COUNT of SCAN in a script. A script is restarted after each of its first pages is
-   * fetched, which makes small pages expensive. Pages cannot be much larger, because scripts pass
-   * them to {@code unpack}, which Redis limits to about 8,000 values.
+   * The minimum COUNT of SCAN in a script. A script that needs an unread page of results is at
+   * first rerun from its start once the page is fetched, which makes small pages expensive. Pages
+   * cannot be much larger, because scripts pass them to {@code unpack}, which Redis limits to about
+   * 8,000 values.
    */
   private static final int MIN_SCAN_COUNT_IN_SCRIPT = 1000;
 
@@ -45,6 +46,10 @@ public final class ListingCommands {
 
   private ListingCommands() {}
 
+  /**
+   * Registers the commands. The {@code BARRIER} flag makes a command wait for its connection's
+   * earlier commands, and later commands wait for it.
+   */
   public static void register(CommandTable.Builder table) {
     table
         .group(CommandGroup.GENERIC)

@@ -120,6 +120,7 @@ public final class ObjectCommands {
     if (!isSmall(hash, MAX_FIELDS, field -> isShort(field.name()) && isShort(field.value()))) {
       return "hashtable";
     }
+    // Redis uses listpackex for a small hash whose fields have expiry times.
     return hash.hasDeadlines() ? "listpackex" : LISTPACK;
   }
 

@@ -165,6 +165,8 @@ final class BatchProcessor {
     if (size() == 1 && batch.jobs().getFirst().keys.size() > TxnLimits.MAX_OPS && runAsLargeJob()) {
       return;
     }
+    // A first attempt may use possibly stale cached records, which the commit validates. After a
+    // recent conflict, a batch instead reserves its keys against younger batches.
     boolean speculates = runs == 0 && !batch.reservesKeys() && batch.anyJob(Job::mayWrite);
     BatchReader reader =
         new BatchReader(context, batch, this::runOnLoop, needsSnapshot, speculates);
@@ -213,6 +215,7 @@ final class BatchProcessor {
     BatchWorkspace workspace =
         new BatchWorkspace(context, reader.reads, reader, batch.jobs(), context.random.nextLong());
     LaneRun run = new LaneRun(workspace, batch.jobs(), QuotaChecker.of(fullQuotas));
+    // The tier selects the thread: the event loop, or a worker for short or for long jobs.
     if (workspace.tier == ExecutionTier.LOOP) {
       run.run();
       afterRun(reader, run);
@@ -236,6 +239,10 @@ final class BatchProcessor {
     }
   }
 
+  /**
+   * Chooses the step that follows a run. A stale page is a B+tree page that changed between two
+   * reads of its collection.
+   */
   private void afterRun(BatchReader reader, LaneRun run) {
     BatchWorkspace workspace = run.workspace;
     if (workspace.readFailure != null) {
@@ -379,6 +386,8 @@ final class BatchProcessor {
     if (batch.wasInDoubt() && !committing) {
       failWithTryAgain(RetryCause.GROUP_DOWN, "a group did not answer");
     } else if (fullQuota != null && fullQuotas.get(fullQuota) != QuotaState.OVERFULL) {
+      // The next run checks each job against this quota, and strictly ("overfull") if the quota has
+      // rejected a commit that was already checked.
       fullQuotas = context.fullQuotas.recordRejection(fullQuota, fullQuotas);
       attempt();
     } else if (answer instanceof KvAnswer.KeyReserved) {
@@ -431,6 +440,7 @@ final class BatchProcessor {
       }
       finish();
     } else if (context.router.layout().level() < Levels.V0_4) {
+      // The cluster's feature level does not support Redis commands yet.
       replyToAll(error, CommandOutcome.ofUnexecuted(error));
     } else if (failed.code() == FailureCode.KEY_LOCKED) {
       retry(RetryCause.LOCKED, failed.group(), failed.message());
@@ -438,6 +448,7 @@ final class BatchProcessor {
       boolean isDown = EngineErrors.isGroupDown(failed);
       retry(isDown ? RetryCause.GROUP_DOWN : RetryCause.OVERLOAD, failed.group(), failed.message());
     } else if (failed.message().contains(TxnLimits.REWRITE_LIMIT_MESSAGE)) {
+      // The edits and expiry changes would rewrite too many bytes of stored values.
       shrinkOrReject("ERR " + failed.message());
     } else if (size() == 1) {
       if (!failed.isDiskFull() || !attemptWithoutStoringScripts()) {

@@ -180,6 +180,7 @@ final class BatchReader {
     }
   }
 
+  /** Fetches a listing of keys, as SCAN and KEYS need. */
   private void list(DatabaseListing.Query query, Consumer<Outcome> next) {
     Handover.thenAccept(
         context.listing.list(query, listBytes -> batch.setMemoryUsage(reads.bytes() + listBytes)),
@@ -252,6 +253,11 @@ final class BatchReader {
     }
   }
 
+  /**
+   * Sends the next read request, whose form depends on the feature level (the cluster-wide format
+   * version). A request holds a limited number of keys and parts (sub-records of a key, such as
+   * B+tree pages). An "ordered" transaction reads a snapshot across groups.
+   */
   private void readFromLeaders(Consumer<Outcome> next) {
     List<Command> ops =
         reads.nextRequest(context.router.layout().level(), TxnLimits.MAX_OPS, TxnLimits.MAX_PARTS);

@@ -51,6 +51,7 @@ final class BatchWorkspace {
   /** Generates the random version IDs of the pages that the run writes. */
   final RandomGenerator stamps;
 
+  /** The kind of thread that this run needs. */
   ExecutionTier tier = ExecutionTier.LOOP;
 
   /** The 1-based number of the running job. */
@@ -143,6 +144,10 @@ final class BatchWorkspace {
     this.waitsForKeys = waitsForKeys;
   }
 
+  /**
+   * Returns the written bytes, without the string values that share memory with the job's
+   * arguments.
+   */
   private long writtenBytesBeyond(long sharedBytes) {
     return Math.max(0, writes.bytes() - sharedBytes);
   }

@@ -45,11 +45,13 @@ public final class CachedRun {
     }
     LaneRun run = new LaneRun(workspace, jobs, QuotaChecker.NONE);
     run.run();
+    // A run is discarded if it needed data that the lookup did not provide.
     if (run.jobsRun < jobs.size() || run.hasStopped() || workspace.isDiscarded()) {
       return null;
     }
     List<Reply> replies = new ArrayList<>(jobs.size());
     for (Job job : jobs) {
+      // Only the regular path validates reads, and reports denied or audited key accesses.
       if (!job.result.independentOfCommit
           || job.result.denial != null
           || !job.result.undeclared.isEmpty()) {

@@ -90,6 +90,7 @@ final class CommitPlan {
       messages.forEach(op -> bytes += CommandOperation.of(op).bytes(op));
     }
     if (freesSpace) {
+      // The makes_room flag exempts a write from the full-disk check.
       ops.replaceAll(op -> op.hasCheck() ? op : op.toBuilder().setMakesRoom(true).build());
     }
   }
@@ -143,6 +144,12 @@ final class CommitPlan {
     return !writes && (ops.isEmpty() || hasReadSnapshot());
   }
 
+  /**
+   * Returns the request. An "ordered" transaction is atomic across groups, unlike a per-group read.
+   *
+   * @param reservation identifies the batch as the owner of the keys that it has reserved against
+   *     competing batches
+   */
   KvRequest.Txn transaction(Claim reservation) {
     if (writes) {
       return KvRequest.Txn.ordered(ops, reservation);
@@ -177,6 +184,7 @@ final class CommitPlan {
       // The revision is valid even if the key is still locked: the next commit awaits the unlock.
       long revision = results.isEmpty() ? 0 : results.get(i).getRevision();
       key.committedRevision = op.hasCheck() ? key.changeRevision : revision;
+      // Cache the new record for later batches' speculative reads only if it is known exactly.
       if (!isLatest
           || !key.needsValidation
           || key.lacksValue()

@@ -55,6 +55,7 @@ class DatabaseView implements KeyView {
       opened.needsValidation |= opened.isRead();
       workspace.diskPolicy.recordInternalWrite();
     }
+    // The trace collects accesses for keyspace notifications and client tracking.
     if (access != null && access.trace != null) {
       access.trace.recordAccess(opened, write);
     } else {
@@ -245,6 +246,12 @@ class DatabaseView implements KeyView {
     return workspace.context.pageCache.get(partSource(owner).name, number, stamp);
   }
 
+  /**
+   * Lets a large job (one that exceeds an ordinary transaction and locks its keys) wait for an
+   * unloaded part instead of being rerun.
+   *
+   * @param window supplies the part numbers to load: this one, and those needed next
+   */
   @Override
   public void streamParts(ByteString key, long number, long stamp, Supplier<List<Long>> window) {
     BatchKey owner = open(key, false);

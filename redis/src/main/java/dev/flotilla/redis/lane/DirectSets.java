@@ -129,6 +129,7 @@ public final class DirectSets {
      * loop.
      */
     private void notifyKeyWritten(ByteString key) {
+      // In the metrics, this SET is a batch of one command whose handler never ran.
       context.events.batchEnded(1, 0);
       context.speculation.forget(key);
       context.waiters.changed(key, KeyType.STRING);

@@ -29,8 +29,8 @@ final class FullQuotas {
   private record Rejection(QuotaState state, long nanos) {}
 
   /**
-   * Tracks how elements move between queues, to recognize the consumers that a full quota still
-   * admits.
+   * Tracks how commands move elements between keys that applications use as task queues. Quota
+   * checks use this to distinguish workers that drain a queue from elements that only circulate.
    */
   final QueueFlows flows;
 

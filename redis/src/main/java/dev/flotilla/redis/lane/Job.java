@@ -65,6 +65,7 @@ public final class Job {
   /** The random seed, which gives a command such as SPOP the same numbers in each run. */
   long seed;
 
+  /** The kind of thread on which the job runs. */
   ExecutionTier tier;
 
   /** The memory limit that applies if this job runs as a large job. */

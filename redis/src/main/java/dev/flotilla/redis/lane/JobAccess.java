@@ -30,7 +30,9 @@ final class JobAccess {
   /** The bytes that the job's scripts have read, or null if the job runs no script. */
   final @Nullable ScriptReads scriptReads;
 
+  /** The reads and buffered writes of the batch in which the job runs. */
   private final BatchWorkspace workspace;
+
   private final JobResult result;
 
   /** The top-level command that the client sent, even while a script calls other commands. */
@@ -78,6 +80,7 @@ final class JobAccess {
     if (!(write ? permissions.mayWrite(name) : permissions.mayRead(name))) {
       throw deny(name, write, EngineErrors.NO_PERMISSION);
     }
+    // Collect the keys that are not among the command's arguments, for the audit log.
     if (permissions.isAudited(write)) {
       if (declaredKeys == null) {
         declaredKeys = new LinkedHashSet<>(Objects.requireNonNull(command).keys());

@@ -58,7 +58,14 @@ final class JobContext extends DatabaseView implements CommandContext {
   private final JobAccess access;
   private final QuotaChecker quotas;
   private @Nullable RandomGenerator random;
+
+  /**
+   * Predicts the replies of a script's commands on unread keys, so that a discarded run continues
+   * and reveals more keys. Null unless the job is large, that is, exceeds an ordinary transaction
+   * and locks its keys.
+   */
   private final @Nullable ReplyPredictor predictor;
+
   private boolean inScript;
   private long startNanos;
 
@@ -199,6 +206,7 @@ final class JobContext extends DatabaseView implements CommandContext {
     }
   }
 
+  /** Forgets what the failed command recorded for keyspace notifications and client tracking. */
   private void resetCommandTrace() {
     if (access.trace != null) {
       access.trace.begin(false);
@@ -370,6 +378,7 @@ final class JobContext extends DatabaseView implements CommandContext {
     return new ListedKeys(access, workspace, database);
   }
 
+  /** Returns a view of the internal keys, such as those of stored scripts. */
   @Override
   public KeyView internal() {
     return new DatabaseView(workspace, RedisKeys.ROOT, null);
@@ -477,6 +486,7 @@ final class JobContext extends DatabaseView implements CommandContext {
     return workspace.clockOf(workspace.use(prefix.concat(key)));
   }
 
+  /** Returns whether the clock of the key's Raft group has reached a hash field's expiry time. */
   @Override
   public boolean isDue(ByteString key, long deadlineMillis) {
     BatchKey used = workspace.use(prefix.concat(key));

@@ -116,7 +116,9 @@ public final class JobResult {
     return keysChanged;
   }
 
-  /** Returns the approximate bytes that the job's scripts read from their most heavily read keys. */
+  /**
+   * Returns the approximate bytes that the job's scripts read from their most heavily read keys.
+   */
   public Map<ByteString, Long> scriptReads() {
     return scriptReads;
   }

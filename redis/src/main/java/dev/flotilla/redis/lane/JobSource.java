@@ -8,6 +8,7 @@ import com.google.protobuf.ByteString;
  * connection's event loop writes only the volatile fields.
  */
 public final class JobSource {
+  /** Binds the connection to a lane for as long as it has jobs there. */
   final Lane.Assignment assignment = new Lane.Assignment(ByteString.EMPTY);
 
   /**

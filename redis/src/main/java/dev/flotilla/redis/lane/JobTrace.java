@@ -216,8 +216,8 @@ final class JobTrace {
       return Map.of();
     }
     Map<BatchKey, ChangeNote> notes = new LinkedHashMap<>();
-    // A live export uses the note to distinguish field expiry from client writes, so the note must
-    // then list all events.
+    // A continuous export of changes to another server uses the note to distinguish field expiry
+    // from client writes, so the note must then list all events.
     boolean hasExpiry =
         traces.stream().anyMatch(trace -> trace.hasExpiredFields || trace.job.source.isReclaimer);
     for (JobTrace trace : traces) {
@@ -235,8 +235,8 @@ final class JobTrace {
   }
 
   /**
-   * Removes the origin from a note that reports expired fields. NOLOOP hides only a connection's
-   * own writes, which an expiry is not.
+   * Removes the origin (the writing connection's ID) from a note that reports expired fields.
+   * NOLOOP hides only a connection's own writes, which an expiry is not.
    */
   private static ChangeNote withoutOriginIfExpired(ChangeNote note) {
     return note.events().contains(KeyEvent.HEXPIRED) ? new ChangeNote(0, note.events()) : note;

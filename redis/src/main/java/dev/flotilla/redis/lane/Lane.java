@@ -72,7 +72,7 @@ final class Lane {
   /** The number of batches in flight that have not stalled. */
   int activeBatches;
 
-  /** The queue length that the next batch waits for, or 0 if the lane is not lingering. */
+  /** The queue length that the next batch waits for, or 0 if the batch is not being delayed. */
   private int lingerQueueSize;
 
   /**
@@ -164,6 +164,7 @@ final class Lane {
         keys += batchToken.equals(key.countedFor) ? 0 : 1;
         key.countedFor = batchToken;
       }
+      // A batch of probes (read-only trial runs of blocking commands) must fit one cache lookup.
       int maxKeys = job.isProbe ? Lookup.MAX_KEYS : MAX_KEYS;
       boolean fits = bytes <= MAX_ARGUMENT_BYTES && keys <= maxKeys && !job.runsAlone();
       if (!jobs.isEmpty() && (!fits || jobs.getFirst().runsAlone())) {

@@ -157,6 +157,7 @@ final class LaneBatch implements RetryPolicy {
     deadline.timer.enter(LatencyPhase.QUEUED, now);
 
     lane().activeBatches -= blocked == null ? 1 : 0;
+    // Briefly delay the next batch, so that these clients' next commands can join it.
     lanes.linger(lane(), lanes.release(finished), deadline.ageNanos(now));
     lanes.scheduleIfReady(lane());
     finished.forEach(job -> job.reportLimit(context.events));
@@ -213,7 +214,8 @@ final class LaneBatch implements RetryPolicy {
     Set<JobSource> others = new LinkedHashSet<>(jobs.stream().map(job -> job.source).toList());
     for (Job job : jobs) {
       var inGroup = job.assignments.stream().filter(each -> context.groupOf(each.key) == group);
-      // Blocking commands stay in the same batch, to keep their order.
+      // Blocking commands stay in the same batch to keep their order, unless they are probes
+      // (read-only trial runs).
       if (toBlock.addAll(inGroup.toList()) || (job.mayBlock() && !job.isProbe)) {
         others.remove(job.source);
       }

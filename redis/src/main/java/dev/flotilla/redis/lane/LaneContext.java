@@ -50,7 +50,10 @@ public final class LaneContext {
   public final LargeMemory largeMemory;
   final EngineEnvironment environment;
   final EngineEvents events;
+
+  /** Lists a database's keys for commands such as SCAN and KEYS. */
   final DatabaseListing listing;
+
   final Waiters waiters;
   final Channels channels;
   final NotificationSetting notifications;
@@ -67,9 +70,19 @@ public final class LaneContext {
   /** The read cache, which is kept current by roll calls (ReadIndex-style quorum checks). */
   final RollCalls recordCache;
 
+  /**
+   * Possibly stale records that a batch may use instead of reading, because its commit validates
+   * them.
+   */
   final SpeculativeReads speculation;
+
+  /** The keys that have commands in flight. */
   final KeysInUse keysInUse = new KeysInUse();
+
+  /** The memory budget for the read sets of all batches. */
   final ReadMemory memory = new ReadMemory();
+
+  /** The storage quotas that have recently rejected a commit. */
   final FullQuotas fullQuotas = new FullQuotas(this::nanoTime);
 
   public LaneContext(

@@ -50,6 +50,8 @@ final class LaneRun {
   private final LaneContext context;
   private final List<Job> jobs;
   private final QuotaChecker quotas;
+
+  /** The jobs' key accesses, recorded for keyspace notifications and client tracking. */
   private final List<JobTrace> traces = new ArrayList<>();
 
   LaneRun(BatchWorkspace workspace, List<Job> jobs, QuotaChecker quotas) {
@@ -81,6 +83,7 @@ final class LaneRun {
     JobAccess access = new JobAccess(workspace, job);
     try {
       result.reply = new JobContext(workspace, job, access, quotas).run();
+      // A probe is a trial run that only checks whether a command would block, and must not write.
       if (job.isProbe && workspace.writes.hasWritten()) {
         workspace.writes.rollBack(start);
         result.needsRegularRun = true;
@@ -141,6 +144,10 @@ final class LaneRun {
     return JobTrace.encodeNotes(traces);
   }
 
+  /**
+   * Returns whether the writes free space, and the feature level (the cluster-wide format version)
+   * supports the makes_room flag, which lets them commit on a full disk.
+   */
   private boolean freesSpace() {
     return workspace.diskPolicy.freesSpace() && context.router.layout().level() >= Levels.V0_5;
   }

@@ -20,7 +20,10 @@ public final class LaneScheduler {
   private final LaneContext context;
   private final Lanes lanes;
   private final Committer committer;
+
+  /** Runs the jobs that exceed the limits of an ordinary transaction. */
   private final LargeJobQueue largeJobs;
+
   private final List<LaneBatch> started = new ArrayList<>();
   private List<Lane> ready = new ArrayList<>();
 
@@ -108,6 +111,7 @@ public final class LaneScheduler {
     }
   }
 
+  /** Returns the memory budget for the read sets of all batches. */
   public ReadMemory memory() {
     return context.memory;
   }

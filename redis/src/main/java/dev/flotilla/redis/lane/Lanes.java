@@ -65,7 +65,8 @@ final class Lanes {
 
   /**
    * Creates a lane for the job. The lane inherits the recent conflicts of the job's keys, because a
-   * lane is discarded whenever it becomes empty.
+   * lane is discarded whenever it becomes empty. The cache of speculative (possibly stale) reads
+   * remembers those conflicts.
    */
   private Lane newLane(Job job) {
     Lane lane = new Lane();

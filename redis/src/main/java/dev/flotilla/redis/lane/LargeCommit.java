@@ -96,6 +96,10 @@ final class LargeCommit {
     }
   }
 
+  /**
+   * Returns the Put that identifies the key of a staged page. Pages are stored as parts (numbered
+   * sub-records) of their key.
+   */
   private Command template(BatchKey key) {
     Put whole = CommitPlan.operationWithoutEdits(key, null).getPut();
     return run.withExemptionFlags(
@@ -109,9 +113,9 @@ final class LargeCommit {
   }
 
   /**
-   * Adds a write to a Pub/Sub message log. Subscribers need all chunks of a value that is split
-   * over several keys in one Raft log entry, which only the Commit request guarantees. Other writes
-   * are therefore limited to one chunk.
+   * Adds a write to a Pub/Sub message log: a head key that subscribers watch, and further keys for
+   * the remaining chunks of a large value. Subscribers need all chunks in one Raft log entry, which
+   * only the Commit request guarantees. Other writes are therefore limited to one chunk.
    */
   private void addMessages(Command put) {
     ByteString name = put.getPut().getKey();
@@ -161,6 +165,7 @@ final class LargeCommit {
 
   CompletableFuture<?> send(LockingReader reader) {
     if (writes.isEmpty() && messages.isEmpty()) {
+      // A read-only job only verifies that it has held its locks without interruption.
       return attempt.confirm();
     }
     return reader

@@ -62,7 +62,13 @@ final class LargeJob {
   private final long startMillis;
   private final long startNanos;
   private Map<ByteString, QuotaState> fullQuotas = Map.of();
+
+  /**
+   * Whether the job publishes Pub/Sub messages. The key that carries them ({@code MessageLog.HEAD})
+   * must then be in the primary slot, or "anchor", of the two-phase commit.
+   */
   private boolean publishes;
+
   private int aborts;
 
   LargeJob(LaneContext context, LaneBatch batch) {
@@ -196,6 +202,7 @@ final class LargeJob {
             ? wrapped
             : new CompletionException(reader.failure);
       }
+      // A page that changed between reads means that the key was no longer locked.
       if (run.sawStalePage) {
         throw AttemptFailure.locksLost();
       }
@@ -253,6 +260,7 @@ final class LargeJob {
       return true;
     }
     return switch (attemptFailure.kind()) {
+      // An older transaction holds a lock (wait-die).
       case YIELDED -> ageNanos() < LargeAttempt.MAX_LOCK_WAIT_NANOS;
       case ABORTED -> aborts++ < MAX_ABORTS;
       case REFUSED -> false;

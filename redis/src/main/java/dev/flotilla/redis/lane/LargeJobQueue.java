@@ -37,7 +37,10 @@ final class LargeJobQueue {
     this.context = context;
   }
 
-  /** Takes over a batch that consists of one job, and ends the batch when the job has finished. */
+  /**
+   * Takes over a batch that consists of one job, and ends the batch when the job has finished. The
+   * batch's lane (the queue of commands that it came from) proceeds without it.
+   */
   void add(LaneBatch batch) {
     batch.leaveLane();
     queue.addLast(new QueuedJob(batch, batch.jobs().getFirst(), false, context.nanoTime()));
@@ -95,6 +98,7 @@ final class LargeJobQueue {
         return;
       }
     }
+    // The metrics count a large job as a single run.
     context.events.batchEnded(finished.batch.jobs().size(), 1);
     finished.batch.end();
   }

@@ -30,8 +30,14 @@ final class ListedKeys implements DatabaseKeys {
   /** The heap overhead of each listed key in a reply. */
   private static final long REPLY_OVERHEAD_BYTES = 64;
 
+  /** The job's permission checks. */
   private final JobAccess access;
+
+  /**
+   * The reads and buffered writes of the batch, which is the group of jobs that commit together.
+   */
   private final BatchWorkspace workspace;
+
   private final int database;
 
   ListedKeys(JobAccess access, BatchWorkspace workspace, int database) {
@@ -156,6 +162,7 @@ final class ListedKeys implements DatabaseKeys {
     Collection<ByteString> stored = listed.keys();
     JobLimits limits = view().limits();
     if (limits.isLarge()) {
+      // Checks that the reply fits into the job's remaining memory.
       limits.requireWritable(REPLY_OVERHEAD_BYTES * stored.size());
     }
     List<BatchKey> written = writtenKeysIn(listed);
@@ -174,6 +181,7 @@ final class ListedKeys implements DatabaseKeys {
     return stored.stream().map(name -> name.substring(query.prefix().size())).toList();
   }
 
+  /** Returns the keys in the listed range that have an uncommitted version in this batch. */
   private List<BatchKey> writtenKeysIn(DatabaseListing.Result listed) {
     List<BatchKey> written = new ArrayList<>();
     for (BatchKey key : workspace.reads.keys()) {

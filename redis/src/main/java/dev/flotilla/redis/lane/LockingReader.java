@@ -40,8 +40,12 @@ final class LockingReader {
   /** The cause of a failed blocking read on the job's thread, or null. */
   @Nullable Throwable failure;
 
+  /** The services that the execution of all Redis commands shares. */
   private final LaneContext context;
+
+  /** The transaction attempt that holds the locks. */
   private final LargeAttempt attempt;
+
   private final long argumentBytes;
   private final int keyBytes;
   private final long maxBytes;
@@ -86,6 +90,7 @@ final class LockingReader {
     if (heapBytes() > maxBytes) {
       throw LargeJobMemory.limitExceeded(maxBytes);
     }
+    // The request may use the formats of release 0.6 (Levels.V0_6).
     if (reads.hasPendingKeys()) {
       return attempt
           .read(reads.nextRequest(Levels.V0_6, MAX_REQUEST_KEYS, MAX_REQUEST_PAGES))
@@ -122,8 +127,8 @@ final class LockingReader {
   }
 
   /**
-   * Blocks the job's thread while pages are read into the page cache. The pages are not added to
-   * the read set.
+   * Blocks the job's thread while pages ("parts" on the wire) are read into the page cache. The
+   * pages are not added to the read set.
    */
   void awaitPages(BatchKey key, List<Long> numbers) {
     Read.Builder read =

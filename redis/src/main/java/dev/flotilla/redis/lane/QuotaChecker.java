@@ -47,9 +47,9 @@ final class QuotaChecker {
   }
 
   /**
-   * Records what a command has removed, and must be called after each command. A command that may
-   * add data does not count as a removal, so that trimming a stream with XADD cannot bypass a
-   * quota.
+   * Records what a command has removed, and must be called after each command. Only the commands
+   * flagged {@code MAKES_ROOM} (the writes that are allowed on a full disk) count, so that trimming
+   * a stream with XADD cannot bypass a quota.
    */
   void recordCommand(CommandSpec command, BatchWorkspace workspace, WriteBuffer.Savepoint start) {
     if (!fullQuotas.isEmpty() && command.has(CommandFlag.MAKES_ROOM)) {
@@ -97,6 +97,8 @@ final class QuotaChecker {
             growth.add(prefix, key.name, itemOf(key, before), unread, itemOf(key, key.version));
           }
         });
+    // The flows record how elements move between queue keys, which identifies the jobs that drain a
+    // queue.
     ByteString rejectingQuota = growth.rejectingQuota(workspace.context.fullQuotas.flows);
     if (rejectingQuota != null) {
       rejectedJobs.merge(rejectingQuota, 1, Integer::sum);
@@ -135,6 +137,8 @@ final class QuotaChecker {
     if (!fullQuotas.isEmpty()) {
       ops.replaceAll(op -> {
         ByteString prefix = fullQuotaPrefixOf(CommandOperation.of(op).key(op));
+        // The group rejects a lenient operation if the quota is overfull by then, because this
+        // check may have allowed growth in exchange for a removal.
         boolean lenient =
             level >= Levels.V0_6 && prefix != null && fullQuotas.get(prefix) == QuotaState.FULL;
         return prefix == null

@@ -159,6 +159,7 @@ final class ReadSet {
     key.maxStringBytes = Integer.MAX_VALUE;
   }
 
+  /** Requests the job's WATCHed keys, and the keys that its commands name in their arguments. */
   void requestDeclaredKeys(Job job) {
     if (job.watched != null) {
       job.watched.keySet().forEach(key -> request(key(key)));
@@ -229,8 +230,8 @@ final class ReadSet {
 
   /**
    * Serves pending reads speculatively, and returns whether any was served. If a request is needed
-   * anyway, only keys from this balancer's own commits are served, because those may still be
-   * locked.
+   * anyway, only the records cached by this balancer's own commits are used, because such a commit
+   * may still hold the key's lock.
    */
   boolean speculate(SpeculativeReads speculation, long nowNanos) {
     int before = pendingKeys.size();

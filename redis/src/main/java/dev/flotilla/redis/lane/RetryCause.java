@@ -18,6 +18,7 @@ enum RetryCause {
   LOCKED(100, LatencyPhase.LOCK),
   /** The balancer or a node has no capacity. */
   OVERLOAD(100, LatencyPhase.QUEUED),
+  /** A Raft group has no leader or is unresponsive. */
   GROUP_DOWN(100, LatencyPhase.LEADER);
 
   final long maxBackoffNanos;

@@ -26,7 +26,10 @@ final class SharedCommit implements RetryPolicy {
   static final int MAX_OPS = 256;
   private static final int MAX_BYTES = 256 << 10;
 
-  /** The commit of one batch, and the future for its response. */
+  /**
+   * The commit of one batch, and the future for its response. A {@link LaneBatch} consists of
+   * commands from one lane (a queue of commands that share keys).
+   */
   record Member(
       LaneBatch batch, List<Command> ops, long bytes, CompletableFuture<KvAnswer> answer) {
     Stream<ByteString> keys() {
@@ -103,6 +106,8 @@ final class SharedCommit implements RetryPolicy {
    */
   void sendTransaction(LaneContext context, Runnable onNotCommitted) {
     failsFast = members.size() > 1;
+    // This kind of transaction bypasses the router's queue. It runs as the owner of the first
+    // batch's key reservations, which keep younger batches from writing contended keys.
     KvRequest request = KvRequest.Txn.ordered(ops, members.getFirst().batch.reservations.owner);
     var _ =
         context

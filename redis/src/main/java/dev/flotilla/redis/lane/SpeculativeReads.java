@@ -66,13 +66,18 @@ final class SpeculativeReads {
     return cache.latestMillis(key);
   }
 
-  /** Caches the state in which a commit has left the key. */
+  /**
+   * Caches the state in which a commit has left the key, including whether the key may have parts
+   * (sub-records, such as B+tree pages).
+   */
   void remember(BatchKey key, long changeRevision) {
     Item item = key.current();
     if (item != null && item.type().stored() == ValueType.UNRECOGNIZED) {
       forget(key.name);
       return;
     }
+    // The value of a hash with expiring fields begins with a header that summarizes their expiry
+    // times.
     FieldExpiry fields = item == null ? null : item.fieldExpiry();
     cache.putSpeculative(
         key.name,

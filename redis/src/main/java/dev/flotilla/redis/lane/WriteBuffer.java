@@ -78,6 +78,7 @@ final class WriteBuffer {
 
   private final List<Undo> undos = new ArrayList<>();
 
+  /** The pub/sub messages that the commit will publish. */
   private final List<MessageLog.Message> messages = new ArrayList<>();
 
   private int messagesBeforeJob;
@@ -169,7 +170,10 @@ final class WriteBuffer {
     set(key, new BatchKey.Version(item, ttlMillis, true, true, null, null, job));
   }
 
-  /** Makes a key a copy of a collection, without reading its pages. */
+  /**
+   * Makes a key a copy of a collection, without reading its pages. The new version refers to the
+   * key that stores those pages.
+   */
   void copy(BatchKey source, BatchKey target, Item item) {
     Map<Long, BatchKey.Edit> edits = source.version == null ? null : source.version.edits();
     edits = edits == null ? null : new LinkedHashMap<>(edits);

@@ -44,7 +44,10 @@ public final class AttemptFailure extends RuntimeException {
     return new AttemptFailure(Kind.ABORTED, "its transaction has lost its locks");
   }
 
-  /** Returns the failure for a step that a state machine has rejected permanently. */
+  /**
+   * Returns the failure for a step that a state machine has rejected permanently. {@code
+   * STATUS_FENCED} means that the attempt can never commit, and is reported as lost locks.
+   */
   static AttemptFailure of(StepAnswer answer) {
     return answer.result().getStatus() != Status.STATUS_FENCED
             && KvAnswer.of(answer.group(), answer.term(), answer.result()) instanceof Failed failed

@@ -106,6 +106,8 @@ public final class LargeAttempt {
     this.stepRecords = stepRecords;
     this.startMillis = startMillis;
     this.leaseMillis = leaseMillis;
+    // The ballot is the attempt's priority in conflicts. Large transactions share the lowest
+    // ballot, so a conflicting ordinary transaction releases its locks.
     this.id =
         Attempt.newBuilder()
             .setBallot(TxnLimits.LARGE_BALLOT)
@@ -287,7 +289,8 @@ public final class LargeAttempt {
 
   /**
    * Reads keys in a single round, without taking a snapshot ("loose" on the wire). If a response
-   * reaches its size limit, a result may lack its value or some of its pages.
+   * reaches its size limit, a result may lack its value or some of its pages. A {@code Part}
+   * message is one group's share of the operations.
    */
   public CompletableFuture<List<CommandResult>> read(List<Command> reads) {
     CommandResult[] results = new CommandResult[reads.size()];
@@ -315,8 +318,8 @@ public final class LargeAttempt {
   }
 
   /**
-   * Reads the next stored pages of a locked key, starting at page number {@code from}. The list is
-   * empty after the last page.
+   * Reads the next stored pages ("parts" on the wire) of a locked key, starting at page number
+   * {@code from}. The list is empty after the last page.
    */
   public CompletableFuture<List<StoredPart>> scanPages(ByteString key, long from) {
     ScanParts.Builder scan = ScanParts.newBuilder().setKey(key).setFrom(from).setLimit(stepRecords);
@@ -394,7 +397,8 @@ public final class LargeAttempt {
             .setPart(Part.newBuilder().addAllOps(ops).setLarge(true))
             .addAllLocks(locks(true));
     // A dedicated client session deduplicates retries of the Commit, even after the nodes' lock
-    // resolver has deleted the decision record.
+    // resolver has deleted the decision record. With KEEP_OUTCOME, the session stores the status
+    // but not the results.
     Command.Builder command =
         Command.newBuilder()
             .setCommit(commit)
@@ -418,6 +422,10 @@ public final class LargeAttempt {
     return mayHaveCommitted;
   }
 
+  /**
+   * Lists the attempt's headers, with their numbers to commit the intents, or with 0 to discard
+   * them.
+   */
   private List<SlotLock> locks(boolean commits) {
     List<SlotLock> locks = new ArrayList<>(headers.size());
     headers.forEach((slot, number) ->
@@ -439,6 +447,7 @@ public final class LargeAttempt {
     return resolve()
         .thenApply(_ -> {
           if (hasCommitted) {
+            // All intents are applied, so the decision record can be deleted.
             Command.Builder forget =
                 Command.newBuilder().setForget(Forget.newBuilder().addAttempts(id));
             var _ =
@@ -466,6 +475,7 @@ public final class LargeAttempt {
 
       @Override
       int accept(List<SlotLock> chunk, CommandResult result) {
+        // An unfinished step reports how many of the headers it has resolved.
         return result.getStatus() == Status.STATUS_OK ? chunk.size() : (int) result.getNumber();
       }
     }.send(locks(hasCommitted));

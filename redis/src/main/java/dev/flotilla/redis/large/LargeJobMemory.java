@@ -78,6 +78,7 @@ public final class LargeJobMemory implements JobLimits {
     check();
   }
 
+  /** Throws unless the given number of additional bytes fits into the budget. */
   @Override
   public void requireWritable(long bytes) {
     if (bytes > freeBytes()) {
@@ -85,6 +86,9 @@ public final class LargeJobMemory implements JobLimits {
     }
   }
 
+  /**
+   * Accounts for the B+tree pages that the running command copies. A negative size releases them.
+   */
   @Override
   public void requirePages(long moreBytes) {
     pageBytes = Math.max(0, pageBytes + moreBytes);

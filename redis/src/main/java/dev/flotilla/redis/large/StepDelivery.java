@@ -124,6 +124,7 @@ abstract class StepDelivery<T> {
     }
     List<T> items = queue.subList(from, to);
     StepRequest step = step(items, slotOf(items.getFirst()));
+    // Only a command is replicated and applied by the followers; a query is not.
     boolean isHeavy =
         step.command()
             && (items.size() >= TxnLimits.HEAVY_STEP_RECORDS
@@ -144,8 +145,9 @@ abstract class StepDelivery<T> {
   }
 
   /**
-   * Returns the pause after a heavy step. The leader responds before the followers have applied the
-   * step, so without a pause they would fall behind, and delay the groups that their nodes lead.
+   * Returns the pause after a heavy step: half the step's duration, less the network round-trip
+   * time. The leader responds before the followers have applied the step, so without a pause they
+   * would fall behind, and delay the groups that their nodes lead.
    */
   private long pauseAfter(long stepNanos) {
     return Math.clamp(stepNanos / 2 - router.distanceNanos(), 0, MAX_PAUSE_NANOS);

@@ -35,6 +35,10 @@ final class ListPops {
 
   private ListPops() {}
 
+  /**
+   * Registers the commands. {@code MAKES_ROOM} allows the moves on a full disk, despite {@code
+   * DENYOOM}.
+   */
   static void register(CommandTable.Builder table) {
     table
         .add(
@@ -198,8 +202,9 @@ final class ListPops {
     boolean rotates = arguments.get(1).equals(arguments.get(2));
     TreeList destination = rotates ? source : TreeList.open(context, arguments.get(2));
     ByteString element = poll(source, ends.fromEnd);
-    // A null element means that its page is not loaded yet, so the command will run again. Adding a
-    // dummy element still requests the destination's pages for that run.
+    // A null element means that its B+tree page is not loaded yet, so the command will run again
+    // once the page is fetched. Adding a dummy element still requests the destination's pages for
+    // that run.
     ListCommands.add(destination, element == null ? ByteString.EMPTY : element, ends.toEnd);
     source.save();
     if (!rotates && element != null) {

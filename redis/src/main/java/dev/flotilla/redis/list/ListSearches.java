@@ -83,6 +83,7 @@ final class ListSearches {
     long maxMatches = count == 0 || count == Long.MIN_VALUE ? ALL : Math.abs(count);
     List<Long> found =
         new Search(context.limits(), arguments.get(3), 0, maxMatches).run(list, ALL, count < 0);
+    // If a B+tree page of the list is not loaded yet, the command will be rerun.
     if (!list.incomplete()) {
       removeAll(list, count < 0 ? found : found.reversed());
       list.save();

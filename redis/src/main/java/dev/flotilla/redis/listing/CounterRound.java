@@ -84,6 +84,10 @@ final class CounterRound implements EpochRound.GroupQuery<KvAnswer> {
     return poll.result;
   }
 
+  /**
+   * Returns whether the response is a complete count for this epoch. A frozen response omits slots
+   * that a migration is handing over.
+   */
   @Override
   public boolean isValidAt(KvAnswer answer, long epoch) {
     return !isFailure(answer)
@@ -107,8 +111,8 @@ final class CounterRound implements EpochRound.GroupQuery<KvAnswer> {
   }
 
   /**
-   * Polls one group until its scan is complete, and the locks that existed at its first response
-   * are released.
+   * Polls one group until its scan is complete, and the transaction locks that existed at its first
+   * response are released.
    */
   private final class GroupPoll {
     final CompletableFuture<KvAnswer> result = new CompletableFuture<>();

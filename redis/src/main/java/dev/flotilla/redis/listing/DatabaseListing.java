@@ -236,7 +236,10 @@ public final class DatabaseListing {
     final Query query;
     final LongPredicate reserveMemory;
     final Glob glob;
+
+    /** A literal substring of every match, by which the groups may filter their keys. */
     final ByteString infix;
+
     final LockWait retryPolicy = new LockWait(environment.ticker());
     final long startNanos = environment.ticker().nanoTime();
     final Result result;
@@ -252,6 +255,10 @@ public final class DatabaseListing {
       this.result = new Result(query.within == null ? query.range() : query.within);
     }
 
+    /**
+     * Sums the key counters of all groups, which are read in one round of requests under one epoch
+     * (version) of the slot table.
+     */
     void readCounters() {
       CountKeyspace countRequest =
           CountKeyspace.newBuilder().setDatabase(RedisKeys.databaseOf(query.prefix)).build();

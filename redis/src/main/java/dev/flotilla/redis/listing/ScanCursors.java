@@ -81,6 +81,8 @@ final class ScanCursors {
    */
   CompletableFuture<KvAnswer> find(String user, long number) {
     ByteString localPosition = findLocalPosition(user, number);
+    // A cursor whose write failed exists only in memory, so its group, term, revision and times are
+    // 0.
     if (localPosition != null) {
       return CompletableFuture.completedFuture(
           new KvAnswer.Found(0, 0, 0, localPosition, localPosition.size(), 0, 0));

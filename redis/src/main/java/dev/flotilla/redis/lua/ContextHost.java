@@ -77,11 +77,15 @@ final class ContextHost implements ScriptHost {
     return context.random().nextLong();
   }
 
+  /**
+   * Returns whether this run needed data that is not loaded yet, and will therefore be repeated.
+   */
   @Override
   public boolean isDiscarded() {
     return context.isDiscarded();
   }
 
+  /** Returns whether the script runs on a thread that is reserved for short work. */
   @Override
   public boolean mustBeBrief() {
     return context.mustBeBrief();

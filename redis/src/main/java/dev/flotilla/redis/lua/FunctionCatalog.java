@@ -169,6 +169,10 @@ final class FunctionCatalog {
     hash.save();
   }
 
+  /**
+   * Aborts this run of the command if a B+tree page of the hash is missing. The command is rerun
+   * once the page is loaded.
+   */
   private void requireLoaded() {
     if (hash.incomplete()) {
       throw NotReadYet.INSTANCE;

@@ -63,7 +63,8 @@ public final class FunctionLibraries {
    * Adds libraries, replacing existing ones with the same names.
    *
    * @param sources the libraries, whose names must be distinct
-   * @param brief whether to throw {@link NeedsMoreTime} instead of performing a long computation
+   * @param brief whether a long computation must throw {@link NeedsMoreTime}, which restarts the
+   *     command on a thread for long tasks
    */
   void store(
       FunctionCatalog catalog,

@@ -39,6 +39,7 @@ final class FunctionListing {
       }
     }
     if (withCode) {
+      // Seeing the source requires read permission on the internal key that stores the libraries.
       context.requireInternalRead(RedisKeys.FUNCTIONS);
     }
     List<Reply> replies = new ArrayList<>();

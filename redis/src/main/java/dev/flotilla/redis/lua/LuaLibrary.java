@@ -43,7 +43,8 @@ record LuaLibrary(ByteString source, LuaCode code) {
   /**
    * Runs the library's top-level code, and returns the functions that it registers.
    *
-   * @param brief whether to throw {@link NeedsMoreTime} instead of performing a long computation
+   * @param brief whether a long computation must throw {@link NeedsMoreTime}, which restarts the
+   *     command on a thread for long tasks
    * @throws CommandError if the code fails or registers no function
    */
   List<FunctionRegistry.Declaration> functions(boolean brief, RedisRelease release) {

@@ -50,8 +50,9 @@ record LuaScript(String sha, Shebang shebang, LuaCode code) implements CompiledS
 
   /**
    * Runs a script or function, and translates an exceeded script limit into an exception for the
-   * command engine. The engine restarts a script that ran with unloaded keys or on a thread for
-   * short work. Otherwise the exceeded limit is reported.
+   * command engine. The engine restarts the script if the run is discarded (it accessed keys that
+   * were not loaded yet), or had the lower limit of a thread for short tasks. Otherwise the
+   * exceeded limit is reported.
    */
   static Reply runWithLimits(String name, ScriptHost host, Supplier<Reply> run) {
     try {

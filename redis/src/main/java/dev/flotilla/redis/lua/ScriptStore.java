@@ -140,6 +140,7 @@ final class ScriptStore {
       return;
     }
     entry.generation = generation;
+    // For example, because a disk is full.
     if (context.storesNoScripts()) {
       trust(context, entry);
       return;
@@ -162,7 +163,8 @@ final class ScriptStore {
       }
       return;
     } else {
-      // This no-op write makes the commit check that no other pool has just deleted the record.
+      // This no-op write makes the commit check that an eviction from another pool has not just
+      // deleted the record.
       context.internal().expire(key, item.expiresAtMillis());
     }
     pool.add(entry.sha, entry.source.size());

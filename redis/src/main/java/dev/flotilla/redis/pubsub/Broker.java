@@ -91,6 +91,7 @@ public final class Broker {
           end.run();
           applyChange.accept(caughtUp);
         };
+    // Keyspace notifications also need the watch on key changes to be running.
     if (withKeyEvents) {
       runWithTimeout(
           keyEvents::whenLive,

@@ -151,14 +151,16 @@ final class KeyEvents implements OnDemandWatch.Listener {
     if (change.hasNote()) {
       return ChangeNote.decode(change.getNote()).events();
     }
+    // A "noted" change is followed by a separate watch event that carries its note.
     if (change.getNoted()) {
       return List.of();
     }
     if (change.getType() == Event.EventType.PUT) {
-      // Apart from Redis commands, only an import writes collections.
+      // Value type 0 is a string. Apart from Redis commands, only an import writes collections.
       return List.of(change.getValueType() == 0 ? KeyEvent.SET : KeyEvent.RESTORE);
     }
     if (change.getExpired()) {
+      // "Emptied" means that a hash was removed because its last field expired.
       return change.getEmptied()
           ? List.of(KeyEvent.HEXPIRED, KeyEvent.DEL)
           : List.of(KeyEvent.EXPIRED);

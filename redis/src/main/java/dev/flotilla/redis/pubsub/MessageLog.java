@@ -21,8 +21,9 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>Because all channels share one head, messages are ordered across channels, and the head's
  * revision shows how far a watch must catch up. The head is the primary key of each two-phase
- * commit that writes it, so it is never locked, and a message becomes visible exactly at the commit
- * point. No channel permission grants access to the head.
+ * commit that writes it. The primary key is written in the same step as the commit decision, so the
+ * head is never locked, and a message becomes visible exactly at the commit point. No channel
+ * permission grants access to the head.
  *
  * <p>Sharded channels have one such log per slot, with the head {@code redis/shards/{SLOT}#0}.
  * Their messages are therefore spread over all groups, and are ordered only within a slot.

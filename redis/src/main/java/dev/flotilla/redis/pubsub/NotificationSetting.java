@@ -64,7 +64,10 @@ public final class NotificationSetting {
     changeListener = listener;
   }
 
-  /** Returns whether commits must list their keyspace events in a {@link ChangeNote}. */
+  /**
+   * Returns whether commits must list their keyspace events in a {@link ChangeNote} (an attachment
+   * to a write that is forwarded to watches).
+   */
   public boolean wantsNotes() {
     return wantsNotes || (awaitingFirstRead && isSupported());
   }

@@ -30,7 +30,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Redis's pub/sub commands. Commands registered without a handler are executed by the connection's
- * {@link Subscriber}.
+ * {@link Subscriber}. A {@code BARRIER} command waits for the connection's earlier commands, and
+ * later ones wait for it.
  */
 public final class PubSubCommands {
   public static final String NO_PERMISSION =

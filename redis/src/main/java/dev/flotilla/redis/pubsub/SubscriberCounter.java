@@ -78,6 +78,8 @@ public final class SubscriberCounter {
    */
   public synchronized void publishCounts(boolean othersExist) {
     long now = loop.nanoTime();
+    // Sharing the counts requires the feature level (the cluster-wide format version) of release
+    // 0.5.
     hasPeers = othersExist && router.layout().level() >= Levels.V0_5;
     if (now - readNanos > TTL_NANOS) {
       remoteCounts = Map.of();

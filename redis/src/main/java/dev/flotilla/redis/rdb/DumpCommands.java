@@ -85,7 +85,8 @@ public final class DumpCommands {
     context.charge(item.type() == KeyType.STRING ? 0 : StoredCollection.storedBytes(item));
     WholeValue whole = WholeValue.read(context, key, item);
     if (context.limits().isLarge() && item.type() != KeyType.STRING) {
-      // accounts for the payload's memory
+      // A large command (one that is rerun with raised limits) must have enough memory left for the
+      // payload.
       context.limits().requireWritable(StoredCollection.storedBytes(item));
     }
     try (RdbValueWriter value = new RdbValueWriter(whole.type(), limits(context), null)) {
@@ -125,6 +126,8 @@ public final class DumpCommands {
     }
     ByteString key = arguments.get(1);
     require(context.peek(key) == null || replaces, "BUSYKEY Target key name already exists.");
+    // The key is not loaded yet, so the command will be rerun. Skip decoding the payload until
+    // then.
     if (context.isDiscarded()) {
       throw NotReadYet.INSTANCE;
     }

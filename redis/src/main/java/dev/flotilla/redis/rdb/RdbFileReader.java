@@ -63,7 +63,9 @@ public final class RdbFileReader {
     AOF_BASE,
     /** The file is the RDB preamble of an AOF from Redis 6 or earlier. */
     AOF_PREAMBLE,
+    /** The file is from one shard of a cluster. */
     CLUSTER_SHARD,
+    /** The file contains metadata that modules have attached to keys, which is skipped. */
     KEY_METADATA,
     /** The file contains KeyDB's expiration times for individual members. */
     MEMBER_EXPIRY,

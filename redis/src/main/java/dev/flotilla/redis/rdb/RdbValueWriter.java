@@ -32,6 +32,7 @@ public final class RdbValueWriter implements AutoCloseable {
     this.type = type;
     this.tempFiles = tempFiles;
     this.elements = new RdbSpool(tempFiles);
+    // Only a stream has a header (metadata besides its elements).
     this.stream = type.hasHeader() ? new RdbStreamWriter(elements, limits, tempFiles) : null;
   }
 

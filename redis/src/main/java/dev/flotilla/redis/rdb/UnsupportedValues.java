@@ -27,6 +27,10 @@ final class UnsupportedValues {
     }
   }
 
+  /**
+   * Skips tagged fields up to the end opcode 0. Opcodes 1 and 2 are integers, 3 is a float, 4 a
+   * double and 5 a string.
+   */
   private static void skipModuleFields(RdbInput in) {
     for (int opcode = in.u8(); opcode != 0; opcode = in.u8()) {
       switch (opcode) {

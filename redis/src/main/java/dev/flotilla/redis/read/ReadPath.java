@@ -102,6 +102,7 @@ public final class ReadPath {
     protected void onFound() {
       List<Reply> replies = plainGetReplies();
       if (replies == null) {
+        // Runs the commands' handlers on the cached records.
         replies = CachedRun.tryRun(lanes, commands, database, this, random);
       }
       if (replies == null) {

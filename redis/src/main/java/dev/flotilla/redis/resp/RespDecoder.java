@@ -350,7 +350,7 @@ public final class RespDecoder {
       return oversized(error, received, true);
     }
     // Reject the command only after its name and key have arrived, because the balancer's status
-    // reports them.
+    // report names them for each exceeded limit.
     long bytes =
         (long) argumentsHeapBytes + bulkLength + (long) ARGUMENT_OVERHEAD_BYTES * argumentsLeft;
     return bytes > availableBytes && received.size() >= 2

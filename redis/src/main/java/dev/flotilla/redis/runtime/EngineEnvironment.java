@@ -10,8 +10,9 @@ import java.util.function.Supplier;
 /**
  * The clocks, randomness, threads and watches used by the engine that executes Redis commands.
  *
- * @param wallMillis the wall clock in epoch milliseconds, which orders the reservations that
- *     different balancers place on contended keys
+ * @param router the monotonic clock, timer and random generator
+ * @param wallMillis the wall clock in epoch milliseconds, which decides across balancers which
+ *     batch of commands is older, and so may reserve a contended key
  * @param loop the engine loop: the one event loop that owns command batches, blocked clients and
  *     subscriptions
  * @param workers the worker threads; a batch of commands that they keep rejecting fails with

@@ -43,7 +43,10 @@ final class BlockingJob implements Waiter.Command {
   private static final int FEW_KEYS = 16;
 
   private final SessionContext context;
+
+  /** The state of the connection that sent the command. */
   private final JobSource source;
+
   private final Supplier<KeyPermissions> permissions;
   private final Invocation command;
   private final int database;
@@ -117,6 +120,10 @@ final class BlockingJob implements Waiter.Command {
     }
   }
 
+  /**
+   * Joins a group of equivalent blocked pops, waits for the probe of an equivalent pop, or else
+   * runs the command.
+   */
   private void joinOrRun(IdlePops.Signature signature, boolean sharesProbe) {
     IdlePops idle = context.idlePops();
     IdlePops.PopGroup existing = idle.find(signature);
@@ -160,6 +167,7 @@ final class BlockingJob implements Waiter.Command {
     if (source.isClosed() || (unblocked && (refused || (unserved != null && waiter == null)))) {
       complete(timeoutReply);
     } else if (result.needsRegularRun()) {
+      // The read-only probe could not complete the command.
       isProbe = false;
       submitToLane(this::onResult);
     } else if (failingSinceNanos != null && now - failingSinceNanos < RETRY_NANOS) {

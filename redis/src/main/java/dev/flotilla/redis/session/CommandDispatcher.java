@@ -39,7 +39,10 @@ final class CommandDispatcher {
   private final SessionContext context;
   private final SessionPeer peer;
   private final Supplier<KeyPermissions> permissions;
+
+  /** The connection's state that is shared with the lanes. */
   private final JobSource source;
+
   private final CommandQueue queue;
   private final MultiState multi;
   private final boolean allowStaleReads;
@@ -88,7 +91,8 @@ final class CommandDispatcher {
   }
 
   /**
-   * Starts a command.
+   * Starts a command. A command that is made a barrier keeps later commands from starting until its
+   * reply is sent.
    *
    * @param mayBypassLanes whether the connection has no other command that could be batched with
    *     this one
@@ -164,6 +168,8 @@ final class CommandDispatcher {
     if (spec.needsCluster()) {
       job.inPipeline(queue.pipeline.firstCommand, command.number);
     }
+    // A pub/sub command may first have to wait for pending subscription changes or subscriber
+    // counts.
     Runnable add =
         () -> context.lanes().add(job, context.broker().prerequisiteOf(spec, command.arguments));
     context.link().toEngine().execute(add);
@@ -181,10 +187,12 @@ final class CommandDispatcher {
     boolean isResultReply = reply.equals(result.reply());
     CommandOutcome outcome =
         isResultReply ? result.outcome() : CommandOutcome.ANSWERED.unlessTransient(reply);
+    // LOADING makes task queue workers reconnect, whereas TRYAGAIN makes them exit.
     boolean loading =
         outcome == CommandOutcome.GROUP_DOWN
             && queue.size() == 1
             && queue.pipeline.shouldReconnect(sentAlone);
+    // The client may resend its pipeline, so the rest of that pipeline must fail too.
     if (isResultReply && result.endsPipeline(source)) {
       queue.pipeline.refuse();
     }
@@ -251,6 +259,7 @@ final class CommandDispatcher {
     BlockingJob job =
         new BlockingJob(context, source, permissions, call, database, onBlocked, onReply);
     boolean probeFirst = expectsToBlock;
+    // The signature identifies equivalent pops, which can share one read of their keys.
     IdlePops.Signature signature = IdlePops.Signature.of(call);
     blocking = job;
     context.link().toEngine().execute(() -> job.start(probeFirst, signature));
@@ -286,6 +295,7 @@ final class CommandDispatcher {
 
   void addToMulti(PendingCommand command, CommandSpec spec, boolean local) {
     try {
+      // FEEDS_CONNECTION marks a command whose reply is followed by unsolicited messages.
       if (spec.has(CommandFlag.NO_MULTI)
           || spec.has(CommandFlag.FEEDS_CONNECTION)
           || command.changesSubscriptions()) {
@@ -325,6 +335,10 @@ final class CommandDispatcher {
         command, new Job(source, calls, database, exec.watched(), context.link().onLoop(onResult)));
   }
 
+  /**
+   * Runs a local command, such as INFO, which the connection executes itself after the MULTI has
+   * committed.
+   */
   private CompletableFuture<Reply> runLocal(Invocation call) {
     return source.isClosed()
         ? new CompletableFuture<>()

@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class CommandQueue {
   /**
-   * The maximum number of started commands: enough to fill one batch while another is in flight.
+   * The maximum number of started commands. Commands are executed in batches, and this is enough to
+   * fill one batch while another is in flight.
    */
   private static final int MAX_STARTED = 512;
 
@@ -128,13 +129,18 @@ final class CommandQueue {
   void complete(PendingCommand command, Reply reply, CommandOutcome outcome) {
     command.reply = reply;
     command.outcome = outcome;
+    // After a transient error the client may resend its whole pipeline, so the rest of it must fail
+    // too.
     if (outcome.isRefusal()) {
       pipeline.refuse();
     }
     onProgress.run();
   }
 
-  /** Removes and returns the oldest command, or returns null if its reply is not ready to send. */
+  /**
+   * Removes and returns the oldest command, or returns null if it has no reply yet or CLIENT
+   * TRACKING has yet to register its reads.
+   */
   @Nullable PendingCommand poll() {
     PendingCommand oldest = head;
     if (oldest == null || oldest.reply == null || oldest.trackedReads != null) {

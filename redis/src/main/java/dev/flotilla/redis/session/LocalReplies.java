@@ -18,6 +18,8 @@ final class LocalReplies {
   private final List<Invocation> commands;
   private final List<Reply> replies;
   private final Function<Invocation, CompletableFuture<Reply>> runner;
+
+  /** Limits the total size of the replies. A reply beyond the limit is replaced by an error. */
   private final MultiReplies sizeLimit = new MultiReplies();
 
   private LocalReplies(

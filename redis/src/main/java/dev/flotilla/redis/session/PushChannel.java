@@ -87,6 +87,10 @@ final class PushChannel implements Subscriber.Connection {
     send(() -> peer.onDenied(key, false));
   }
 
+  /**
+   * Counts the connection as blocked while its subscription waits for a Raft group, or disconnects
+   * it if too many connections are blocked.
+   */
   @Override
   public void onWaiting() {
     send(() -> {

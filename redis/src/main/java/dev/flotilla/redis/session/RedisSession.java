@@ -23,7 +23,10 @@ import org.jspecify.annotations.Nullable;
 public final class RedisSession {
   private final SessionContext context;
   private final SessionPeer peer;
+
+  /** The connection's state that is shared with the event loop that executes its commands. */
   private final JobSource source = new JobSource();
+
   private final MultiState multi;
   private final CommandQueue queue;
   private final SessionSubscriptions subscriptions;
@@ -254,6 +257,7 @@ public final class RedisSession {
         lastUncacheable < command.number
             && !multi.isOpen()
             && (queue.started() == 0 || dispatcher.hasUnsentReads());
+    // A local command, such as AUTH, is executed by the connection itself.
     boolean local = !cached && peer.isLocal(spec);
     boolean joinsMulti = multi.isOpen() && !spec.has(CommandFlag.RUNS_IN_MULTI);
     boolean barrier = !joinsMulti && (local || spec.has(CommandFlag.BARRIER));

@@ -30,6 +30,10 @@ import java.util.List;
 public final class SessionCommands {
   private SessionCommands() {}
 
+  /**
+   * Registers the commands. A {@code BARRIER} command waits for the connection's earlier commands,
+   * and later ones wait for it.
+   */
   public static void register(CommandTable.Builder table) {
     table
         .group(CommandGroup.CONNECTION)

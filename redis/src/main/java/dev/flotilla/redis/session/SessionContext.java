@@ -23,9 +23,16 @@ import java.util.function.Supplier;
  * connections), so sessions reach them only by messages through {@code link}.
  *
  * @param maxValueBytes supplies the cluster's limit on the size of a value
+ * @param largeMemory the balancer-wide memory budget for large commands and replies
+ * @param events the metrics listener
+ * @param reads serves read-only commands from this event loop's cache
  * @param directSets sends plain SET commands directly to the router
  * @param lanes schedules the lanes: queues of commands that share keys and run as one batch
+ * @param listing lists and deletes the keys of whole databases
+ * @param waiters the wait queues of blocked commands
  * @param idlePops lets equivalent blocking pops share their reads
+ * @param broker the pub/sub broker
+ * @param trackedKeys the tracking table of CLIENT TRACKING
  */
 public record SessionContext(
     CommandTable table,

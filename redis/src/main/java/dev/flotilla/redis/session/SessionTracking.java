@@ -49,7 +49,10 @@ public final class SessionTracking implements InvalidationInbox {
 
   private final SessionContext context;
   private final SessionPeer peer;
+
+  /** The connection's state that is shared with the engine loop. */
   private final JobSource source;
+
   private final PushChannel channel;
   private final BooleanSupplier isSubscriber;
   private @Nullable Tracker tracker;
@@ -96,6 +99,7 @@ public final class SessionTracking implements InvalidationInbox {
     redirect = newRedirect;
     return context.callOnEngine(() -> {
       activeTracker.start(newMode, newRedirect);
+      // The origin tag marks this connection's own writes, so that NOLOOP can skip them.
       source.setTracking(true, activeTracker.originTag());
       return context.trackedKeys().awaitWatch();
     });
@@ -132,6 +136,8 @@ public final class SessionTracking implements InvalidationInbox {
    */
   void onStarted(PendingCommand command, CommandSpec spec, boolean keepsOverride) {
     boolean isExec = spec.action() == SessionAction.EXEC;
+    // An EXEC is a barrier (later commands wait for it) if its MULTI may change connection state,
+    // such as tracking.
     if (tracker != null || (isExec && command.isBarrier)) {
       long clock = tracker == null ? UNTRACKED : context.trackedKeys().clock();
       command.trackedReads = new Reads(clock, new LinkedHashMap<>(), cachingOverride, isExec);

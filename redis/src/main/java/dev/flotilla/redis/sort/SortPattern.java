@@ -62,6 +62,8 @@ final class SortPattern {
       Item item = context.get(key);
       return item != null && item.knownType() == KeyType.STRING ? item.value() : null;
     }
+    // Counts the cost of the field lookup towards the command's work budget, which is measured in
+    // bytes.
     context.charge(text.size());
     ItemSummary found = context.peek(key);
     return found != null && found.type().requireKnown() == KeyType.HASH

@@ -116,6 +116,7 @@ final class Sorting {
     context.charge(range.length() * ELEMENT_COST);
     List<ByteString> elements =
         source.range(range.from(), range.to()).stream().map(element).toList();
+    // The command is rerun once the collection's missing B+tree pages have been fetched.
     if (source.incomplete()) {
       throw NotReadYet.INSTANCE;
     }

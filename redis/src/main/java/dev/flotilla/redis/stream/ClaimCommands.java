@@ -20,7 +20,11 @@ import dev.flotilla.redis.view.JobLimits;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The XCLAIM and XAUTOCLAIM commands, with which a consumer takes over pending stream entries. */
+/**
+ * The XCLAIM and XAUTOCLAIM commands, with which a consumer takes over pending stream entries. A
+ * stream's B+tree pages are loaded on demand: an entry on an unloaded page appears absent, and the
+ * command is rerun once the page has been fetched.
+ */
 final class ClaimCommands {
   private static final long DEFAULT_COUNT = 100;
   private static final long MAX_COUNT = Long.MAX_VALUE / 16;

@@ -73,7 +73,8 @@ final class GroupReferences {
    *
    * @param endRank the rank (0-based position in the stream) before which the search ends
    * @param maxSkipped the approximate number of pending entries after which the search ends
-   * @return ascending ranges of ranks, with at most {@code count} entries in total
+   * @return ascending ranges of ranks, with at most {@code count} entries in total; empty if a
+   *     B+tree page is not loaded yet, in which case the command is rerun
    */
   List<IndexRange> unreferenced(long count, long endRank, long maxSkipped) {
     long end = Math.min(endRank, stream.countBelow(lastReadByAll, true));

@@ -81,6 +81,8 @@ final class StreamReads {
     IndexRange range =
         IndexRange.between(stream.countBelow(start, false), stream.countBelow(end, true))
             .take(count, fromEnd);
+    // If a B+tree page is not loaded yet, the positions are only estimates, and the command will be
+    // rerun.
     return stream.incomplete() ? List.of() : stream.range(range.from(), range.to());
   }
 

@@ -68,7 +68,8 @@ final class Trimming {
   }
 
   /**
-   * Trims the stream, and returns the number of removed entries.
+   * Trims the stream, and returns the number of removed entries. If a B+tree page that is needed to
+   * count them is not loaded yet, nothing is removed, and the command is rerun.
    *
    * @param entriesAdded the number of entries ever added to the stream
    */

@@ -40,6 +40,11 @@ public final class StringCommands {
 
   private StringCommands() {}
 
+  /**
+   * Registers the commands. {@code READS_STRINGS} prefetches even large values, and {@code
+   * PLAIN_GET} lets the cache reply without the handler. A {@code PlainSet.Form} locates the value
+   * and the TTL of a SET that can be sent without reading its key.
+   */
   public static void register(CommandTable.Builder table) {
     KeyPositions key = KeyPositions.FIRST;
     table

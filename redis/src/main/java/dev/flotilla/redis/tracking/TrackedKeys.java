@@ -256,6 +256,11 @@ public final class TrackedKeys implements OnDemandWatch.Listener {
     futures.forEach(begun -> begun.complete(true));
   }
 
+  /**
+   * Invalidates the changed keys. A write may have a note (an attachment that identifies the
+   * writing connection). A "noted" event is skipped, because the next event reports the same change
+   * with its note.
+   */
   @Override
   public void onEvents(List<Event> events) {
     for (Event event : events) {

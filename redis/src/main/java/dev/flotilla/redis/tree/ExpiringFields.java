@@ -36,6 +36,8 @@ final class ExpiringFields {
     FieldExpiry header = Objects.requireNonNullElse(store.root.fieldExpiry, FieldExpiry.NONE);
     store.root.addAuxiliaryTrees();
     this.store = store;
+    // Tree 0 holds the fields without a deadline. The last argument is the size up to which the
+    // tree is stored inline in the key's value.
     byName = new Tree(store, 1, store.sizes.hashRootBytes() / 2);
     byDeadline = new Tree(store, 2);
     shift = header.shift();
@@ -61,6 +63,7 @@ final class ExpiringFields {
     return byName.bytes();
   }
 
+  /** Returns whether both trees are stored entirely in the key's value, without separate pages. */
   boolean isInRoot() {
     return byName.root().isLeaf() && byDeadline.root().isLeaf();
   }
@@ -195,7 +198,7 @@ final class ExpiringFields {
 
   /**
    * Returns the expiry header to store in the hash's root, or null if no field with a deadline is
-   * stored.
+   * stored. The key's own expiry time is left 0, for its Raft group to fill in.
    */
   @Nullable FieldExpiry header(boolean hasPersistentFields) {
     watermark = expiredCount == 0 ? 0 : watermark;

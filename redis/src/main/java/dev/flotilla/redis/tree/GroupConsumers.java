@@ -30,7 +30,9 @@ public final class GroupConsumers {
     }
   }
 
+  /** The trees of all consumer groups of the stream. Each key begins with its group's number. */
   private final StreamGroups trees;
+
   private final long group;
   private final Map<Long, ByteString> nameCache = new HashMap<>();
 

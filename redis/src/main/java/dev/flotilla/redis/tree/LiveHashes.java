@@ -57,6 +57,7 @@ public final class LiveHashes {
     return Math.max(context.clockOf(key), fields == null ? 0 : fields.watermark());
   }
 
+  /** Returns whether the clock has reached the earliest expiration time above the watermark. */
   private static boolean hasDueFields(CommandContext context, ByteString key, TreeHash hash) {
     FieldExpiry header = hash.store.root.fieldExpiry;
     return header != null && header.nextAt() != 0 && context.isDue(key, header.nextAt());
@@ -65,6 +66,8 @@ public final class LiveHashes {
   private static TreeHash expire(CommandContext context, ByteString key, TreeHash hash) {
     ExpiringFields fields = Objects.requireNonNull(hash.expiring());
     fields.expireUpTo(context.clockOf(key));
+    // Fields that are stored inline in the key's value can be removed without reading any B+tree
+    // page.
     if (fields.isInRoot()) {
       fields.removeExpired(Integer.MAX_VALUE);
     }
@@ -96,6 +99,8 @@ public final class LiveHashes {
     if (fields == null || fields.expiredCount() == 0 || hash.incomplete()) {
       return false;
     }
+    // If few fields are live, rewriting the hash from them is cheaper than removing the expired
+    // ones.
     boolean isRebuilt =
         fields.expiredCount() > Math.max(count, hash.size())
             && fields.size() <= count

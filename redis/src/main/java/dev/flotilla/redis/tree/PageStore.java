@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  * <i>part</i> (a numbered sub-record of the key), and has a <i>stamp</i> (a random version tag that
  * its parent also stores).
  *
- * <p>Accessing a page that is not loaded requests it, and marks the store as {@linkplain
- * #incomplete incomplete}. The command is then rerun once the page has been fetched.
+ * <p>Accessing a page that is not loaded requests it, and marks the store as incomplete. The
+ * command is then rerun once the page has been fetched.
  */
 final class PageStore {
   static final int HASH_BITS = 53;
@@ -84,6 +84,7 @@ final class PageStore {
     return new PageStore(view, key, type, view.get(key, type), sizes);
   }
 
+  /** Returns an empty collection that replaces the key when it is saved. */
   static PageStore replacing(KeyView view, ByteString key, KeyType type) {
     PageStore store = new PageStore(view, key, type, null, PageSizes.STANDARD);
     store.clear();
@@ -161,8 +162,11 @@ final class PageStore {
   }
 
   /**
-   * Waits for a child page instead of rerunning the command, as described in {@link
-   * KeyView#streamParts}.
+   * Lets a command that runs with raised limits wait for an unloaded child page instead of being
+   * rerun. The page is not retained.
+   *
+   * @param window supplies the numbers of the pages to load: this child and those that will be
+   *     needed next
    */
   void streamChild(Page parent, int index, Supplier<List<Long>> window) {
     if (!workingSet.containsKey(parent.childNumber(index))) {
@@ -239,6 +243,7 @@ final class PageStore {
     if (incomplete || !changed) {
       return;
     }
+    // A type with a header (metadata, as in a stream) keeps its key even when it is empty.
     if (root.elements() == 0 && !type.hasHeader()) {
       view.delete(key);
       clear();

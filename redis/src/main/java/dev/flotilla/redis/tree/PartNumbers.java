@@ -21,7 +21,7 @@ final class PartNumbers {
   private static final int MAX_STORED_RANGES = 16;
 
   /**
-   * A new run starts only in a free range of at least {@link #next} divided by this many numbers.
+   * A new run starts only in a free range whose length is at least {@code next / LONG_RUN_DIVISOR}.
    */
   private static final int LONG_RUN_DIVISOR = 4;
 

@@ -58,7 +58,10 @@ public final class PendingEntries {
         count);
   }
 
-  /** Returns up to {@code count} of one consumer's pending entries in an ID range. */
+  /**
+   * Returns up to {@code count} of one consumer's pending entries in an ID range. Both indexes must
+   * agree, unless a page is not loaded yet, in which case the command will be rerun.
+   */
   public List<Pending> between(Id first, Id last, long count, Consumer owner) {
     List<Pending> found = new ArrayList<>();
     for (Id id : idsOf(owner, first, last, count)) {
@@ -79,7 +82,10 @@ public final class PendingEntries {
         count);
   }
 
-  /** Requests the pages into which the consumer's entries after this ID will be inserted. */
+  /**
+   * Prefetches from the cluster the B+tree pages into which the consumer's entries after this ID
+   * will be inserted.
+   */
   public void prefetch(Consumer consumer, Id id) {
     var _ = get(id);
     var _ = trees.pendingByConsumer.get(keyOf(consumer.number(), id));

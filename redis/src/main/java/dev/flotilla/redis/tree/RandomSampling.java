@@ -61,8 +61,8 @@ public final class RandomSampling {
 
   /**
    * Returns a random number below {@code bound}, by scaling rather than by a remainder. A command
-   * that is rerun gets the same random numbers, so even if the size has changed slightly, the
-   * result stays near the B+tree pages that were already fetched.
+   * is rerun, with the same random numbers, after the B+tree pages that it needs have been fetched.
+   * With scaling, the result stays near those pages even if the size has changed slightly.
    */
   private static long nextBelow(RandomGenerator random, long bound) {
     return Math.unsignedMultiplyHigh(random.nextLong(), bound);

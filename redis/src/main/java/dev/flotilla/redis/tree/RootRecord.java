@@ -24,11 +24,17 @@ final class RootRecord {
 
   private static final long MAX_NUMBER = (1L << (Byte.SIZE * KeyedTree.NUMBER_BYTES)) - 2;
 
+  /** The key's value while an import is still uploading the collection's pages. */
   static final ByteString IMPORT_PLACEHOLDER = ByteString.copyFromUtf8("\0import");
 
   private final KeyType type;
+
+  /** The free list from which new pages get their part numbers. */
   final PartNumbers partNumbers = new PartNumbers();
+
   Page[] rootPages;
+
+  /** The type-specific metadata, which only streams have. */
   ByteString header = ByteString.EMPTY;
 
   /**
@@ -164,6 +170,7 @@ final class RootRecord {
     if (!hasParts) {
       partNumbers.releaseAll();
     }
+    // Trimming caps the free list, and returns an upper bound on its encoded size.
     byte[] value = new byte[maxBytes + partNumbers.trim()];
     CodedOutputStream out = CodedOutputStream.newInstance(value);
     try {

@@ -66,7 +66,8 @@ final class StreamBlocks implements TreeWalk.EntryVisitor {
    */
   static long startOfBlock(Tree tree, long rank, long removedBefore) {
     StreamBlocks blocks = new StreamBlocks(removedBefore);
-    // Each scan after the first at least halves the remaining distance.
+    // Each scan after the first at least halves the remaining distance. An unloaded B+tree page
+    // ends the loop, and the command is rerun once the page has been fetched.
     do {
       blocks.lastBlockEntries = 0;
       new TreeWalk(tree, blocks.start, rank + 1, blocks)

@@ -27,8 +27,9 @@ public final class StreamGroups {
   private static final long MAX_REMOVED_PER_WRITE = 2_000;
 
   /**
-   * The size above which consumer names move out of the root record. The limit is low, because
-   * every write sends the whole root, and names rarely change.
+   * The size above which consumer names move from the root record (the value of the stream's key)
+   * into separate pages. The limit is low, because every write replicates the whole root record,
+   * and names rarely change.
    */
   private static final int NAMES_IN_ROOT_BYTES = 256;
 
@@ -54,6 +55,8 @@ public final class StreamGroups {
   final KeyedTree<Id> pendingByConsumer;
 
   private final KeyedTree<Group> groups;
+
+  /** The numbers of the destroyed groups whose tree entries have not all been removed yet. */
   private final KeyedTree<Long> destroyed;
 
   StreamGroups(PageStore store) {

@@ -206,7 +206,10 @@ final class Tree {
     return path;
   }
 
-  /** Returns whether the key belongs in this child or a later one. */
+  /**
+   * Returns whether the key belongs in this child or a later one. A separator key of the maximum
+   * length may be truncated, in which case the child's first key decides.
+   */
   private boolean belongsAtOrAfter(byte[] key, Page parent, int index) {
     if (parent.compareKey(index, key) > 0) {
       return false;
@@ -238,6 +241,10 @@ final class Tree {
     return low;
   }
 
+  /**
+   * Returns whether the path is at the front, at the back or in the middle of the whole tree, which
+   * determines where a full page is split.
+   */
   private static Growth growth(TreePath path) {
     boolean front = true;
     boolean back = true;
@@ -278,8 +285,8 @@ final class Tree {
    */
   private void split(Page parent, int index, Page page, Growth growth, int added) {
     List<Piece> pieces = PageSplit.of(store, schema.order(), page, growth);
-    // The piece with most of the already stored bytes keeps the page's record, so that those bytes
-    // are not sent again.
+    // Only a page's differences are sent to the cluster, so the piece with most of the already
+    // stored bytes keeps the page's record.
     Piece retained = pieces.getFirst();
     for (Piece piece : pieces) {
       retained = piece.bytesWithout(added) > retained.bytesWithout(added) ? piece : retained;

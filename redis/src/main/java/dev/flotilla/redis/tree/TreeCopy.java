@@ -11,7 +11,8 @@ import java.util.List;
 
 /**
  * Copies a key, including the B+tree pages of a collection, which are stored as parts (numbered
- * sub-records of the key). The pages keep their numbers and version tags.
+ * sub-records of the key) and loaded on demand. The pages are copied byte for byte, and keep their
+ * numbers.
  */
 public final class TreeCopy {
   private TreeCopy() {}
@@ -36,6 +37,7 @@ public final class TreeCopy {
       }
       boolean hasPages =
           Arrays.stream(store.root.rootPages).anyMatch(rootPage -> !rootPage.isLeaf());
+      // A command that commits in several steps can defer reading the pages until its commit.
       if (hasPages && source.copyLazily(from, item, target, to)) {
         return true;
       }

@@ -6,7 +6,9 @@ import java.util.List;
 
 /**
  * Reads elements from a counted B+tree by rank or by scan cursor, within the running command's
- * memory limits.
+ * memory limits. A command that exceeds the <i>ordinary</i> limits is rerun with raised
+ * (<i>large</i>) ones. Pages are loaded on demand: a command that needs an unloaded page is rerun
+ * once the page has been fetched.
  */
 final class TreeReader<T> {
   /** The size after which a scan step ends, regardless of the requested count. */
@@ -73,6 +75,7 @@ final class TreeReader<T> {
    */
   Slice<T> scan(long cursor, long count) {
     PageStore store = tree.store;
+    // A collection has no hash seed while it is small enough to need no hash order.
     if (store.root.seed == 0) {
       return new Slice<>(0, range(0, Long.MAX_VALUE, PagePrefetch.NONE));
     }

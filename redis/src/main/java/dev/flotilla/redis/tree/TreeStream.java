@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A Redis stream, stored as a counted B+tree of payloads keyed by entry ID, with a small metadata
- * header and its consumer groups.
+ * header and its consumer groups. Pages are loaded on demand: a command that needs an unloaded page
+ * is rerun once the page has been fetched.
  */
 public final class TreeStream extends StoredCollection<TreeStream.Item> {
   /**
@@ -63,7 +64,10 @@ public final class TreeStream extends StoredCollection<TreeStream.Item> {
   }
 
   private @Nullable StreamGroups groups;
+
+  /** The page number of the leaf that was last added to {@link #lookedUpBytes}. */
   private long lastLeaf;
+
   private long lookedUpBytes;
 
   TreeStream(PageStore store) {

@@ -178,7 +178,7 @@ final class TreeWalk {
 
   /**
    * Returns the numbers of a child page and the pages after it. For leaves, the list continues into
-   * the following parents, to fill one read response.
+   * the following parents until it reaches {@code LARGE_STEP_BYTES}, the size of one read response.
    */
   private List<Long> readAheadWindow(Page parent, int index) {
     List<Long> numbers = new ArrayList<>();

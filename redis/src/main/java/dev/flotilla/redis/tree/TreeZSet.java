@@ -18,6 +18,9 @@ public final class TreeZSet extends StoredCollection<TreeZSet.Scored> {
    */
   private static final int POP_READ_AHEAD = 64;
 
+  /**
+   * The value in the score-ordered tree for a score of -0.0, whose key is the same as that of 0.0.
+   */
   private static final ByteString NEGATIVE_ZERO = ByteString.copyFrom(new byte[] {1});
 
   public record Scored(ByteString member, double score) {}

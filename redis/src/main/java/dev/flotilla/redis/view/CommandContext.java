@@ -58,8 +58,9 @@ public interface CommandContext extends KeyView {
   boolean isDiscarded();
 
   /**
-   * Returns an estimate of {@link #now} that may be slightly ahead. Unlike the exact time, it costs
-   * a run on speculatively cached data no read from the cluster, but it must not appear in a reply.
+   * Returns an estimate of {@link #now} that may be slightly ahead, and must not appear in a reply.
+   * A run that uses only the balancer's cached copies of its keys would need a read from the
+   * cluster to learn the exact time.
    */
   default long approximateNow() {
     return now();
@@ -158,8 +159,9 @@ public interface CommandContext extends KeyView {
   void charge(long bytes);
 
   /**
-   * Returns whether a script that needs many steps or much memory must throw {@link NeedsMoreTime},
-   * to be restarted on a thread for long jobs.
+   * Returns whether the job runs on a thread for short jobs. A script that executes many
+   * instructions or needs much memory must then throw {@link NeedsMoreTime}, to be restarted on a
+   * thread for long jobs.
    */
   boolean mustBeBrief();
 

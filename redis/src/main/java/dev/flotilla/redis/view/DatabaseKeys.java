@@ -5,10 +5,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lists, counts or deletes all keys of one Redis database on behalf of a command. A listing
- * reflects the uncommitted writes of earlier commands in the same batch, but is not validated at
- * commit. A listing that is not loaded yet appears empty, and the command is rerun once it has been
- * fetched.
+ * Lists, counts or deletes all keys of one Redis database on behalf of a command. Commands run in
+ * batches, each of which commits as one optimistic transaction. A listing reflects the uncommitted
+ * writes of earlier commands in the batch, but is not validated at commit. A listing that is not
+ * loaded yet appears empty, and the command is rerun once it has been fetched.
  */
 public interface DatabaseKeys {
   /**

@@ -6,7 +6,7 @@ import dev.flotilla.proto.operation.TxnLimits;
  * The memory limits of one job (a command, a MULTI or a script). A job starts with the {@link
  * #ORDINARY} limits, which let many jobs run concurrently. If it exceeds one of them, it is rerun
  * as a <i>large</i> job, which locks its keys and whose limits grow with the balancer's heap. The
- * {@code require} methods throw {@link LimitExceeded}.
+ * methods that check or charge a size throw {@link LimitExceeded}.
  */
 public interface JobLimits {
   long ORDINARY_ELEMENTS = 1_000_000;

@@ -14,8 +14,9 @@ import java.util.List;
 /**
  * The Redis data types. Each constant fully describes its type: the stored type code, the blocked
  * commands that a write wakes, the kind of elements in an export, the size of the metadata header,
- * and the B+trees. Storage, blocking and export are driven by this description, so only the code
- * for a specific collection type refers to its constant.
+ * and the B+trees (each with its order and its allowed key and value lengths in bytes). Storage,
+ * blocking and export are driven by this description, so only the code for a specific collection
+ * type refers to its constant.
  */
 public enum KeyType {
   STRING(ValueType.VALUE_TYPE_STRING, WaiterKind.NOBODY, Elements.VALUES, 0),
@@ -66,7 +67,10 @@ public enum KeyType {
     READERS
   }
 
-  /** The kind of elements in an export of the type. */
+  /**
+   * The kind of elements that an export file lists for the type: plain strings, hash fields,
+   * members with scores, or stream entries.
+   */
   public enum Elements {
     VALUES,
     FIELDS,

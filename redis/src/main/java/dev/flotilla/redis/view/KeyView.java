@@ -7,8 +7,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A command's transactional view of one Redis database, which includes the uncommitted writes of
- * all earlier commands in the same batch. Keys have no database prefix. Every method may throw
- * {@link LimitExceeded}, or {@link CommandError} if the client lacks permission.
+ * all earlier commands in the same batch (the commands that commit together). Keys have no database
+ * prefix. Every method may throw {@link LimitExceeded}, or {@link CommandError} if the client lacks
+ * permission.
  *
  * <p>Data is loaded on demand: a <i>run</i> (execution) of a command that needs unloaded data is
  * discarded and repeated. A <i>part</i> is a numbered sub-record of a key, such as a page of a

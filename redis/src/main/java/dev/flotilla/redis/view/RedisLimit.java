@@ -11,7 +11,10 @@ public enum RedisLimit {
   TRANSACTION_SIZE,
   KEY_SIZE,
   VALUE_SIZE,
-  /** The computation time, the steps of a script, or the time for fetching the data. */
+  /**
+   * The computation time, the number of instructions that a script executes, or the time for
+   * fetching the data.
+   */
   TIME,
   /** Any other limit, which the error message names. */
   OTHER

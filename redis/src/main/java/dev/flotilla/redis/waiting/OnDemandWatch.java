@@ -94,7 +94,9 @@ public final class OnDemandWatch {
     reader.watch.start();
   }
 
-  /** Changes the event filter. An open watch continues from its current position. */
+  /**
+   * Changes the event filter. An open watch is closed, and hands its position over to a new one.
+   */
   public void setFilter(EventFilter next) {
     Reader old = next.equals(filter) ? null : reader;
     filter = next;

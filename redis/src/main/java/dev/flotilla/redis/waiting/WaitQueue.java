@@ -28,9 +28,12 @@ final class WaitQueue {
   private static final int GROWTH_FACTOR = 4;
   private static final int MAX_ROUND_SIZE = 256;
 
+  /** Identifies a queue by the awaited key and type, and by the stream consumer group, if any. */
   record Key(ByteString key, KeyType type, @Nullable ByteString group) {}
 
   final Key key;
+
+  /** The waiters, grouped by the list of keys that they wait for. */
   final Set<WaitingGroup> groups = new LinkedHashSet<>();
 
   private int roundSize = INITIAL_ROUND_SIZE;
@@ -39,8 +42,9 @@ final class WaitQueue {
   private boolean changedInRound;
 
   /**
-   * The ticket (sequence number) of the latest change. A run with a lower ticket started earlier,
-   * and may have missed the change.
+   * The ticket of the key's latest change. Tickets are sequence numbers that order changes, the
+   * arrivals of waiters, and their runs. A run with a lower ticket started earlier, and may have
+   * missed the change.
    */
   private long changeTicket;
 

@@ -26,7 +26,10 @@ public final class Waiter {
 
   private final Waiters waiters;
   private final Command command;
+
+  /** The waiters, including this one, that wait for the same keys. */
   final WaitingGroup group;
+
   final long ticket;
 
   /** The wait queues that need the result of the current run; empty if none is in flight. */

@@ -22,8 +22,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The blocked commands of one balancer, kept in per-key wait queues and woken when their keys
  * change. A <i>ticket</i> is a sequence number that orders command arrivals, reruns and key
- * changes. This class is confined to the engine loop (the one event loop that owns the state shared
- * by all Redis connections).
+ * changes. A type's {@link WaiterKind} says which commands can wait for it: none, pops, or
+ * non-consuming stream readers. This class is confined to the engine loop (the one event loop that
+ * owns the state shared by all Redis connections).
  */
 public final class Waiters {
   /**
@@ -52,7 +53,9 @@ public final class Waiters {
    */
   private final long[] removalTickets = new long[BUCKETS];
 
+  /** The waiters, grouped by the keys, type and consumer group that they wait for. */
   private final Map<Wait, WaitingGroup> groups = new LinkedHashMap<>();
+
   private final NavigableSet<Waiter> woken = new TreeSet<>(WaitingGroup.BY_ARRIVAL);
   private long lastTicket;
 

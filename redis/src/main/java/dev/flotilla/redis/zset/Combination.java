@@ -173,8 +173,8 @@ final class Combination {
   }
 
   private void checkLookupLimit(long members) {
-    // Lookups cost time but no memory, and a command that runs with the raised ("large") limits is
-    // bounded only by memory.
+    // Lookups cost time but no memory. A command that exceeds the default limits is rerun with
+    // raised ("large") limits, which bound only its memory.
     limits.requireElements(limits.isLarge() ? members : members * (inputs.size() - 1), 0);
   }
 

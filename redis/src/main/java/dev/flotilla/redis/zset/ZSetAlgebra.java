@@ -47,6 +47,10 @@ final class ZSetAlgebra {
 
   private ZSetAlgebra() {}
 
+  /**
+   * Adds each command with its syntax, Redis arity, key positions (by the index of the {@code
+   * numkeys} argument), summary, handler and flags.
+   */
   static void register(CommandTable.Builder table) {
     table
         .add(

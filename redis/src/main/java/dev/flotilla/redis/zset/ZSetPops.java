@@ -28,6 +28,10 @@ import org.jspecify.annotations.Nullable;
 final class ZSetPops {
   private ZSetPops() {}
 
+  /**
+   * Adds each command with its syntax, Redis arity, key positions (fixed, or by the index of the
+   * {@code numkeys} argument), summary, handler and flags.
+   */
   static void register(CommandTable.Builder table) {
     table
         .add(

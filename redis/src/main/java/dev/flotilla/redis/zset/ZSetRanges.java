@@ -28,6 +28,7 @@ import org.jspecify.annotations.Nullable;
 final class ZSetRanges {
   private ZSetRanges() {}
 
+  /** Adds each command with its syntax, Redis arity, key positions, summary, handler and flags. */
   static void register(CommandTable.Builder table) {
     table
         .add(

@@ -41,8 +41,9 @@ final class BackupRecordListener implements Consumer<MetaCopy> {
     record
         .getTargetsMap()
         .forEach((name, target) -> {
-          // Renew the retention only for targets that changed, so that one backup process's lease
-          // renewals do not retain the log for another that has died.
+          // The process that writes to a target regularly renews its lease in the record. Extend
+          // the retention only for targets that changed, so that one process's renewals do not
+          // retain the log for another that has died.
           if (!target.equals(
               previous.getTargetsOrDefault(name, TargetRecord.getDefaultInstance()))) {
             node.keepLog(name, target.getProgress().getArchivedMap(), target.getKeepLogMillis());

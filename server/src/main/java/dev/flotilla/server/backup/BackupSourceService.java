@@ -183,6 +183,9 @@ final class BackupSourceService extends BackupSourceGrpc.BackupSourceImplBase {
                 }));
   }
 
+  /**
+   * Returns whether the status is the decision on a valid request, rather than a transient failure.
+   */
   private static boolean isDefinitive(Status status) {
     return status.getCode() != Status.Code.UNAVAILABLE
         && status.getCode() != Status.Code.INVALID_ARGUMENT;

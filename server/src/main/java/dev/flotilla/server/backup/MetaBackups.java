@@ -55,6 +55,10 @@ final class MetaBackups implements AutoCloseable {
     this.coordinator = new CutCoordinator(metaGroup, calls, StateStore.backedBy(meta), environment);
   }
 
+  /**
+   * Takes a cut, and adds this node's wall clock and its "steady clock": the value that the wall
+   * clock would have if it had not been adjusted since startup.
+   */
   CompletableFuture<Cut> takeCut(ClusterState state) {
     calls.retainOnly(state.addresses().values());
     return leaderTime()
@@ -67,9 +71,9 @@ final class MetaBackups implements AutoCloseable {
   }
 
   /**
-   * Returns the metadata group's time, or fails if this node is not its leader. Dependent stages
-   * run outside the caller's gRPC context, because the end of the call would cancel any streams
-   * that they open.
+   * Returns the metadata group's time (the replicated clock with which its leader timestamps log
+   * entries), or fails if this node is not its leader. Dependent stages run outside the caller's
+   * gRPC context, because the end of the call would cancel any streams that they open.
    */
   private CompletableFuture<BackupHandler.GroupTime> leaderTime() {
     return node.timeOf(metaGroup)
@@ -111,9 +115,10 @@ final class MetaBackups implements AutoCloseable {
   }
 
   /**
-   * Returns the group's time, and how far it is ahead of the voters' wall clocks. While a voter is
-   * down, a single slow clock would make the time appear ahead, so the amount is capped by what
-   * this node's clock confirms.
+   * Returns the inputs of an update: the group's time, how far that time is ahead of the voters'
+   * wall clocks, and the feature level (the cluster-wide version that enables new formats). While a
+   * voter is down, a single slow clock would make the time appear ahead, so the amount is capped by
+   * what this node's clock confirms.
    */
   private static BackupRecords.UpdateContext moment(BackupHandler.GroupTime time, int level) {
     long aheadMillis =

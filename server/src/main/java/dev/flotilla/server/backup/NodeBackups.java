@@ -52,6 +52,7 @@ public final class NodeBackups implements AutoCloseable {
   /**
    * Creates the components.
    *
+   * @param budget throttles the node's background work, including the file reads of backups
    * @param diskReserveBytes the free disk space below which the node rejects writes
    */
   public NodeBackups(

@@ -44,8 +44,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The gRPC service behind {@code flotilla recover}, which lets that command inspect a node, take
- * and read temporary copies of its replicas, and stop replicas.
+ * The gRPC service behind {@code flotilla recover}, which rebuilds groups that have lost their
+ * majority. The service lets that command inspect a node, take and read temporary copies of its
+ * replicas, and stop replicas. Stopping a replica leaves a permanent (<i>kept</i>) copy. An
+ * inspection lists those copies, and the layout (cluster topology) that the node last saw.
  */
 public final class RecoveryService extends RecoveryGrpc.RecoveryImplBase implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RecoveryService.class);
@@ -98,6 +100,7 @@ public final class RecoveryService extends RecoveryGrpc.RecoveryImplBase impleme
 
   @Override
   public void readSlots(ReadSlotsRequest request, StreamObserver<SlotReport> reply) {
+    // The report on a group's slots is an internal query of the slot migration ("move") protocol.
     Request.Builder query =
         Request.newBuilder()
             .setGroup(request.getGroup())

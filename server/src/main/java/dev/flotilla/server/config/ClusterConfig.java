@@ -301,7 +301,8 @@ public record ClusterConfig(
   /**
    * A Raft group.
    *
-   * @param weight the group's relative share of the hash ring, or 0 if it has no slots
+   * @param weight the group's relative share of the consistent hash ring that assigns the slots, or
+   *     0 if it has no slots
    * @param nodes the ids of the group's initial voters
    */
   public record Group(int id, String name, GroupKind kind, int weight, List<Integer> nodes) {

@@ -22,8 +22,15 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The schema of the cluster file; {@code docs/reference/configuration.md} describes the keys.
- * Optional keys are {@link Nullable} or have a {@link Setting} with a default.
+ * The schema of the cluster file, the YAML configuration that all processes share; {@code
+ * docs/reference/configuration.md} describes the keys. Optional keys are {@link Nullable} or have a
+ * {@link Setting} with a default.
+ *
+ * @param bootstrap whether the groups are new, so that initial members without data initialize them
+ * @param balancer the settings that all balancers share
+ * @param balancers the names and addresses of individual balancers
+ * @param admin where nodes accept administrative commands from
+ * @param placement the settings of automatic replica repair and rebalancing
  */
 public record ClusterDocument(
     String cluster,
@@ -48,7 +55,8 @@ public record ClusterDocument(
   /**
    * An item of {@code groups}.
    *
-   * @param kind the group's kind, or null for {@code kv} (a group that owns slots)
+   * @param kind {@code kv} (or null) for a group that owns slots, or {@code mvcc} for an unsharded
+   *     etcd-style store
    * @param weight the group's relative share of the slots, or null for 1; allowed only for {@code
    *     kv} groups
    */
@@ -70,6 +78,10 @@ public record ClusterDocument(
     }
   }
 
+  /**
+   * An item of {@code nodes}. The list {@code join} names the groups that the node joins without
+   * being an initial member.
+   */
   public record NodeEntry(
       String name,
       @Nullable Integer id,

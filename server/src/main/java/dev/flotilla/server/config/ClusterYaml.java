@@ -100,14 +100,16 @@ public final class ClusterYaml {
     checkFormat(file);
     expandTlsSection(file.root());
     ConfigBinder binder = new ConfigBinder(file, base, overrides);
+    // A file with "peers" uses the simplified schema, which describes a single group.
     return file.root().has("peers")
         ? binder.bind(PeersDocument.class, peers -> peers.toCluster().toConfig(base))
         : binder.bind(ClusterDocument.class, cluster -> cluster.toConfig(base));
   }
 
   /**
-   * Removes the {@code format} key, and checks that this release supports its value, a data format
-   * version. The key's only purpose is to keep earlier releases from using the file.
+   * Removes the {@code format} key, and checks that this release supports its value, one of the
+   * data format versions that {@link Levels} names by release. The key's only purpose is to keep
+   * earlier releases from using the file.
    */
   private static void checkFormat(YamlTree file) {
     JsonNode format = file.root().remove("format");

@@ -16,8 +16,9 @@ import java.util.stream.IntStream;
 /**
  * The topology and ports of the single-machine cluster that {@code flotilla up} runs. The sharded
  * ({@code KV}) groups are assigned nodes in order (g1 = n1 n2 n3, g2 = n4 n5 n6), wrapping around
- * to n1. The two {@code MVCC} groups, {@value #ETCD} and the metadata group, each use three evenly
- * spaced nodes. All processes listen on loopback, and all ports shift with the base port.
+ * to n1. The two unsharded etcd-style ({@code MVCC}) groups, {@value #ETCD} and the metadata group,
+ * each use three evenly spaced nodes. All processes listen on loopback, and all ports shift with
+ * the base port.
  *
  * @param basePort the balancer's HTTP port
  * @param nodes the total number of nodes
@@ -170,8 +171,8 @@ public record LocalLayout(int basePort, int groups, int nodesPerGroup, int nodes
   }
 
   /**
-   * Adds the {@value #ETCD} group, which clusters with data format 1 lack, on the nodes of the
-   * first group.
+   * Adds the {@value #ETCD} group, which clusters in the oldest on-disk format lack, on the nodes
+   * of the first group.
    */
   public static ClusterConfig withEtcdGroup(ClusterConfig stored) {
     if (stored.etcdGroup().isPresent()) {

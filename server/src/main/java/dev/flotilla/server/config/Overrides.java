@@ -55,7 +55,10 @@ public final class Overrides {
   private final Map<String, String> flags;
   private final Map<String, String> environment;
 
-  /** The overrides inherited from a running cluster, which have the lowest precedence. */
+  /**
+   * The overrides with which a running cluster was started, for a process that connects to it.
+   * These have the lowest precedence.
+   */
   private final Map<String, String> inherited;
 
   private Set<String> knownPaths = Set.of();

@@ -13,12 +13,15 @@ import java.util.Set;
 
 /**
  * Validates the ports of a cluster file. Each advertised address must be unique and not a wildcard,
- * and the group or port that it depends on must exist.
+ * and the group or port that it depends on must exist. A balancer is either <i>listed</i> under
+ * {@code balancers}, or <i>unlisted</i> and described by the {@code balancer} section. A
+ * <i>namespace</i> is an additional etcd port, which serves one etcd-style ({@code MVCC}) group
+ * other than the metadata group.
  */
 final class PortChecks {
   /**
-   * The maximum number of Sentinel master names, which is limited because a balancer hands all of
-   * them over to other balancers in one transaction.
+   * The maximum number of Redis Sentinel master names. Each name is served by one balancer, which
+   * must be able to hand all its names over to other balancers in one transaction.
    */
   private static final int MAX_MASTERS = 32;
 

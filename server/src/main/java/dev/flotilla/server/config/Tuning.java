@@ -36,6 +36,12 @@ public record Tuning(
    */
   private static final long SMALL_HEAP_BYTES = 224 << 20;
 
+  /**
+   * The {@code timings} section. A read lease is {@code leaseMargin} shorter than the minimum
+   * election timeout, {@code leaderLostElection} is the election timeout after the connection to
+   * the leader breaks, and a snapshot transfer is abandoned after {@code snapshotStall} without
+   * progress.
+   */
   public record Timings(
       @Setting("50ms") Duration heartbeat,
       @Setting("500ms") Duration electionTimeoutMin,
@@ -66,6 +72,13 @@ public record Tuning(
     }
   }
 
+  /**
+   * The {@code limits} section. A <i>mailbox</i> holds one group's unanswered requests on a node,
+   * and {@code peerBytes} limits the queued messages from other nodes. A Raft log is compacted
+   * after growing by {@code compactBytes} or {@code compactEntries}, and retains {@code keepBytes}
+   * for slow followers. An etcd-style group's auto-compaction keeps at least {@code
+   * historyRevisions}.
+   */
   public record Limits(
       @Setting(value = "4KiB", min = "1", max = "64KiB") long keyBytes,
       @Setting(min = "1", max = "4MiB") @Nullable Long valueBytes,
@@ -104,6 +117,7 @@ public record Tuning(
     }
   }
 
+  /** The {@code reads} section, which says whether leaders may serve reads under a lease. */
   public record Reads(@Setting("false") boolean lease) {}
 
   /** Returns a copy in which {@code limits.value-bytes} is not set. */
@@ -196,8 +210,8 @@ public record Tuning(
   }
 
   /**
-   * Returns the maximum size of a group's commands and queries. The state machine's own limits are
-   * slightly lower.
+   * Returns the maximum size of the commands and queries of a sharded ({@code KV}) or etcd-style
+   * ({@code MVCC}) group. The state machine's own limits are slightly lower.
    */
   public int maxCommandBytes(GroupKind kind) {
     long payload =

@@ -36,6 +36,11 @@ public record CurrentLayout(ClusterConfig config, Layout layout, ClusterLayout m
     return new CurrentLayout(file, layout, layout.toProto());
   }
 
+  /**
+   * Merges the metadata group's state with the cluster file. The message also carries the sites
+   * (data centers), whether slot migrations ("moves") are allowed, and each removed node's
+   * incarnation (the random id of its data directory).
+   */
   public static CurrentLayout of(ClusterConfig file, ClusterState state) {
     ClusterLayout.Builder message =
         state.table().toBuilder()

@@ -19,6 +19,7 @@ import java.util.List;
  * consistent hash ring is a fixed format that must not change.
  */
 public final class FileLayout {
+  /** The version of the initial slot table. */
   private static final long FIRST_EPOCH = 1;
 
   private FileLayout() {}
@@ -81,7 +82,8 @@ public final class FileLayout {
   }
 
   /**
-   * Returns the state machines' size limits at bootstrap. A configured limit below {@link
+   * Returns the state machines' settings at bootstrap: the size limits, and the default retention
+   * of the client sessions that deduplicate retries. A configured limit below {@link
    * KvSettings#DEFAULT} is enforced only by the balancer, so that it can be raised later.
    */
   public static Settings settings(Tuning tuning) {

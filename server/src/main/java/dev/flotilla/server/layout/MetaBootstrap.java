@@ -48,6 +48,8 @@ public final class MetaBootstrap {
   public CompletableFuture<Boolean> restore(ClusterState last) {
     MetaTransaction write = ifEmpty();
     LayoutFile.entriesOf(last).forEach((key, entry) -> write.put(key, entry.value()));
+    // Raising the revision needs the feature level (the cluster-wide format version) of release
+    // 0.2.
     if (last.level() < Levels.V0_2) {
       return commit(write);
     }

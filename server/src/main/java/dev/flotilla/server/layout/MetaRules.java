@@ -101,6 +101,7 @@ public record MetaRules(int metaGroupId, Supplier<Optional<ClusterState>> state)
     return switch (query.getOpCase()) {
       case RANGE -> isLayout(query.getRange().getKey(), query.getRange().getRangeEnd());
       case EVENTS -> isLayout(query.getEvents().getKey(), query.getEvents().getRangeEnd());
+      // A STATE query returns only statistics, such as the store's size and hash.
       case STATE, OP_NOT_SET -> true;
       default -> false;
     };

@@ -38,8 +38,8 @@ public final class BalancerInstance implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(BalancerInstance.class);
 
   /**
-   * The time that in-flight requests get at shutdown. Nodes need most of the launcher's shutdown
-   * timeout, so this is only a small part of it.
+   * The time that in-flight requests get at shutdown. Nodes in the same process need most of the
+   * process's shutdown timeout, so this is only a small part of it.
    */
   private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(1);
 
@@ -50,6 +50,8 @@ public final class BalancerInstance implements AutoCloseable {
   private static final int SHARED_CACHE_HEAP_DIVISOR = 12;
 
   private final BalancerServer server;
+
+  /** The file with the users and roles, or null if the cluster stores them. */
   private final @Nullable AccessFile access;
 
   /**
@@ -104,6 +106,7 @@ public final class BalancerInstance implements AutoCloseable {
     Tuning.Limits limits = config.tuning().limits();
     Integer eventLoops = config.balancer().eventLoops();
     return new BalancerOptions(
+        // The groups and slot table to use until the current ones have been fetched.
         FileLayout.of(config),
         List.copyOf(config.grpcAddresses().values()),
         registrationRecord(config.balancer()),
@@ -127,6 +130,7 @@ public final class BalancerInstance implements AutoCloseable {
           new SecurityMeters(config, credentials).bindTo(registry);
         },
         network,
+        // The number of event loops, followed by the size of the read cache.
         eventLoops == null ? CacheLoops.defaultCount(ProcessSize.current().cores()) : eventLoops,
         ProcessSize.current().heapBytes()
             / (network == null ? CACHE_HEAP_DIVISOR : SHARED_CACHE_HEAP_DIVISOR));
@@ -180,6 +184,10 @@ public final class BalancerInstance implements AutoCloseable {
         .toList();
   }
 
+  /**
+   * Returns the options of the Redis ports, or null if there are none. With "legacy info", INFO
+   * reports memory and keys as release 0.5 did.
+   */
   private static @Nullable RedisOptions redis(
       ClusterConfig config, @Nullable Credentials credentials) {
     ClusterConfig.Endpoint address = config.balancer().redis();

@@ -62,11 +62,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Connects a node to the metadata group, and watches the cluster state that the group stores. This
- * class provides the connections and the single shared thread for the {@link NodeAgent} (which
- * opens and deletes replicas to match that state), the {@link LockResolver} (which finishes
- * abandoned transactions) and the {@link ClusterDriver} (the control loop that runs on the metadata
- * group's leader).
+ * Connects a node to the metadata group, and watches the cluster state that the group stores,
+ * including the layout (groups, nodes and slots). This class provides the connections and the
+ * single shared thread for the {@link NodeAgent} (which opens and deletes replicas to match that
+ * state), the {@link LockResolver} (which finishes abandoned transactions) and the {@link
+ * ClusterDriver} (the control loop that runs on the metadata group's leader). The driver executes
+ * moves (slot migrations), and its planner places replicas and leaders.
+ *
+ * <p>An incarnation is the random id of a data directory or replica, and a generation is one
+ * history of the cluster between restores from backup.
  */
 final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ControlPlane.class);
@@ -74,7 +78,10 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
 
   private final ClusterConfig file;
 
-  /** Whether the data directory was migrated from format 1, which had no metadata group. */
+  /**
+   * Whether the data directory was migrated from the oldest on-disk format, which had no metadata
+   * group.
+   */
   private final boolean isMigrated;
 
   private final RaftNode node;
@@ -141,6 +148,7 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
     NodeSpec record =
         FileLayout.nodeSpec(self).toBuilder()
             .setIncarnation(directory.incarnation())
+            // The pool of nodes within which this node's replicas may be relocated.
             .setSet(file.tuning().nodeSet())
             .build();
     registration = new Registration(record, store, nodes, timer, serial, stopRequested);
@@ -156,6 +164,7 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
                 layoutTracker.follow(
                     store,
                     state -> {
+                      // The feature level is the cluster-wide version that enables new formats.
                       directory.recordFeatureLevel(state.level());
                       serial.execute(() -> update(state));
                     }))));
@@ -231,6 +240,7 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
       updateRouter(each);
     }
     updatePeers(state);
+    // Set the minimum share of time for background work, such as snapshots and backups.
     node.budget().setFloorPercent(PlacementSettings.of(state.placement()).backgroundPercent());
     agent.update(state);
     registration.update(state);

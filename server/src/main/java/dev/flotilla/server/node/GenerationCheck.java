@@ -14,7 +14,8 @@ import java.util.function.LongSupplier;
  * node with data from before the restore would otherwise register in the restored cluster, and
  * delete replicas that may hold the last copy of lost writes.
  *
- * @param identity the node's persistent identity, which records its generation
+ * @param identity the versions recorded in the node's data directory, including its generation,
+ *     which only a node without data may change
  * @param knownRevision supplies the revision of the last cluster state that the node has accepted
  */
 record GenerationCheck(

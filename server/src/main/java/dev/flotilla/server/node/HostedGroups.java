@@ -29,7 +29,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Determines which replicas a node opens at startup, and builds the {@link ReplicaSpec} with which
- * each replica is opened. A group's <em>founders</em> are its initial voters.
+ * each replica is opened. A group's <em>founders</em> are its initial voters, and the
+ * <em>layout</em> is the cluster's groups, nodes and slots.
  */
 public final class HostedGroups {
   private static final Logger LOG = LoggerFactory.getLogger(HostedGroups.class);
@@ -70,7 +71,8 @@ public final class HostedGroups {
    */
   public static List<ClusterConfig.Group> withMissingData(
       ClusterConfig config, ClusterConfig.Node self) {
-    // Data format 1 had only KV groups. The migration bootstraps the others, so they are not lost.
+    // The oldest on-disk format had only sharded (KV) groups. The migration from that format
+    // bootstraps the others, so they are not lost.
     boolean migrates = NodeDirectory.formatOf(config, self) == NodeIdentityFile.FORMAT_1;
     return (migrates ? config.groups(GroupKind.KV) : config.groups())
         .stream()
@@ -94,6 +96,8 @@ public final class HostedGroups {
             group.name());
       }
     }
+    // The state has group specs only from the feature level (the cluster-wide format version) of
+    // release 0.2 on.
     Optional<ClusterState> state =
         layoutTracker.state().filter(found -> found.level() >= Levels.V0_2);
     List<ReplicaSpec> replicas = new ArrayList<>();

@@ -51,7 +51,9 @@ final class LineProtocol {
 
   private static final int MAX_REJECTION_BYTES = 1_024;
 
+  /** Supplies the cluster's current groups, nodes and slot table. */
   private final Supplier<CurrentLayout> layout;
+
   private final ClusterConfig.Node self;
   private final NodeHandler node;
   private final Tuning.Limits limits;

@@ -17,9 +17,10 @@ import java.util.concurrent.TimeUnit;
 final class MoveBreakpoint {
   /**
    * The steps at which a move can be paused. A move imports the data at the destination, freezes
-   * the slots at the source, seals the import with a last page, decides to commit, activates the
-   * slots at the destination, and releases and trims them at the source. Pausing at {@code decide}
-   * delays the response to the seal; pausing at any other step delays that step's command.
+   * (stops serving) the slots at the source, seals the import with a last page of records, decides
+   * to commit, and activates the slots at the destination. The source then releases the slots, and
+   * trims (deletes) their records. Pausing at {@code decide} delays the response to the seal;
+   * pausing at any other step delays that step's command.
    */
   static final List<String> STEPS =
       List.of("import", "freeze", "seal", "decide", "activate", "release", "trim");

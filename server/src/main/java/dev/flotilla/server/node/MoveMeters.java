@@ -15,6 +15,8 @@ final class MoveMeters implements MoveListener {
   private final LongAdder slots = new LongAdder();
   private final LongAdder bytes = new LongAdder();
   private final LongAdder throttledNanos = new LongAdder();
+
+  /** The durations for which migrating slots were frozen, that is, unavailable to clients. */
   private final DurationStat pauses = new DurationStat();
 
   @Override

@@ -35,7 +35,10 @@ final class NodeHealthSource implements HealthSource, AutoCloseable {
   private final HealthReporter reporter;
   private final HotSlotDetector hotSlots;
   private final ProcessSampler process;
+
+  /** Combines the load statistics that balancers post to this node. */
   private final LoadAggregator loadAggregator = new LoadAggregator(System::nanoTime);
+
   private final DirectRequestCounter directRequests;
 
   NodeHealthSource(

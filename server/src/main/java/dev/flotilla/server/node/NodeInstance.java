@@ -50,7 +50,9 @@ import org.slf4j.LoggerFactory;
 /**
  * A node running in this JVM. This class locks the node's data directory, and starts and stops its
  * replicas, control plane components, gRPC server and HTTP server. The node is identified by its id
- * and its incarnation, a random number stored in the data directory.
+ * and its incarnation, a random number stored in the data directory. That directory also records
+ * the feature level (the cluster-wide version that enables new formats), and caches the layout (the
+ * cluster's groups, nodes and slots).
  */
 public final class NodeInstance {
   private static final Logger LOG = LoggerFactory.getLogger(NodeInstance.class);
@@ -120,6 +122,8 @@ public final class NodeInstance {
       } catch (IOException | UncheckedIOException | StateStorageException e) {
         throw NodeDirectory.startupFailure(self, e);
       }
+      // Each restore from a backup starts a new generation of the cluster, which only an empty node
+      // may join. A restore uploads seeds, the initial snapshots of the groups.
       directory.level().allowGenerationChangeWhile(node::isEmpty);
       restore =
           cleanup.add(
@@ -146,10 +150,12 @@ public final class NodeInstance {
                   node.handler(),
                   network,
                   config.adminFromAnywhere(),
+                  // Decides which calls to accept, based on the metadata group's state.
                   new MetaRules(layoutTracker.current().config().meta().id(), layoutTracker::state),
                   health,
                   new LoadAggregatorService(config.clusterId(), health.loadAggregator()),
                   backups.sourceService(),
+                  // Takes part in the consistent cuts (one log position per group) of backups.
                   backups.cutsService(),
                   recovery,
                   restore));

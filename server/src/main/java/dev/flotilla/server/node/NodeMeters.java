@@ -26,6 +26,7 @@ import java.util.function.Supplier;
  * @param budget limits the share of time spent on background work
  * @param placement the metrics of automatic replica placement
  * @param moves the metrics of slot migrations
+ * @param locks the metrics of the cleanup of abandoned two-phase commits
  */
 record NodeMeters(
     Supplier<CurrentLayout> layout,
@@ -88,7 +89,10 @@ record NodeMeters(
         source.peerMessagesRefused);
     page.counter(
         "wal_written_bytes", "Bytes written to the log, padding included.", source.walWrittenBytes);
-    page.timer("wal_fsync", "Time for one write and fsync of the log, which all groups share.", source.fsync);
+    page.timer(
+        "wal_fsync",
+        "Time for one write and fsync of the log, which all groups share.",
+        source.fsync);
     page.gauge(
         "node_disk_full",
         "Whether writes are refused because the disk is nearly full.",
@@ -99,7 +103,8 @@ record NodeMeters(
   }
 
   private void addConnectionMetrics(MetricsPage page) {
-    String help = "gRPC calls rejected because of a missing or oversized message or an unknown method.";
+    String help =
+        "gRPC calls rejected because of a missing or oversized message or an unknown method.";
     server
         .refusedCalls()
         .forEach((code, count) ->
@@ -136,6 +141,8 @@ record NodeMeters(
         "Requests accepted and not yet completed.",
         source.pendingRequests());
     page.counter(
+        // A roll call is the ReadIndex-style quorum check with which a balancer validates its
+        // cache.
         "raft_reads",
         "Reads served. A balancer's quorum check (roll call) counts once, however many cached reads it confirms.",
         source.reads);
@@ -148,15 +155,20 @@ record NodeMeters(
         "Whether committed entries wait for disk space.",
         source.waitsForSpace.get());
     page.timer("raft_commit", "Time from proposing an entry to its commit.", source.commit);
-    page.timer("raft_apply", "Time to apply one batch of entries to the state machine.", source.apply);
+    page.timer(
+        "raft_apply", "Time to apply one batch of entries to the state machine.", source.apply);
     page.timer(
         "raft_snapshot_checkpoint",
         "Time to checkpoint the state machine for a snapshot.",
         source.checkpoint);
     page.timer(
-        "raft_snapshot_install", "Time to install a snapshot into the state machine.", source.install);
+        "raft_snapshot_install",
+        "Time to install a snapshot into the state machine.",
+        source.install);
     page.timer(
-        "raft_state_flush", "Time to flush the state machine before a log compaction.", source.flush);
+        "raft_state_flush",
+        "Time to flush the state machine before a log compaction.",
+        source.flush);
     if (machines.current(id) instanceof EngineStateMachine<?> machine) {
       KvEngine.Usage usage = machine.engineUsage();
       page.gauge(

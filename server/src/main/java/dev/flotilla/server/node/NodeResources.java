@@ -41,7 +41,9 @@ public record NodeResources(
     implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(NodeResources.class);
 
+  /** The capacity that the flush queue reserves for replicas that are opened after startup. */
   private static final int MAX_ADDED_REPLICAS = 1_024;
+
   private static final int LARGE_VALUES_HEAP_DIVISOR = 8;
   private static final long MAX_LARGE_VALUES_BYTES = 128 << 20;
 

@@ -76,6 +76,7 @@ public final class PartitionableTransport implements Transport {
     return delegate.acceptsPulses(node);
   }
 
+  /** Sends a message of a snapshot transfer, and returns false if the message was dropped. */
   @Override
   public boolean sendBulk(int toNode, BulkMessage message) {
     return !isPartitioned.test(toNode) && delegate.sendBulk(toNode, message);

@@ -71,6 +71,7 @@ final class Registration {
   }
 
   void update(ClusterState state) {
+    // Registration needs the feature level (the cluster-wide format version) of release 0.2.
     if (state.level() < Levels.V0_2) {
       return;
     }
@@ -95,6 +96,10 @@ final class Registration {
     }
   }
 
+  /**
+   * Returns whether the stored registration is up to date, ignoring the node's lifecycle state and
+   * its maintenance ("paused") flag.
+   */
   private boolean isRegistered() {
     NodeSpec registered = stored;
     return registered != null

@@ -43,7 +43,10 @@ final class RestoreService extends RestoreGrpc.RestoreImplBase implements AutoCl
 
   private final Seeds seeds;
   private final RaftNode node;
+
+  /** The versions recorded in the node's data directory, including its generation. */
   private final NodeLevel identity;
+
   private final Function<Seed, ReplicaSpec> specs;
   private final ThreadPoolExecutor executor;
 

@@ -85,6 +85,7 @@ final class StateMachines {
                         settings,
                         featureLevel),
                     shared.caches().allocate(node, group),
+                    // Caches the large values that watchers have yet to read.
                     shared.largeValues());
             case MVCC ->
                 new MvccStateMachine(
@@ -96,6 +97,10 @@ final class StateMachines {
     };
   }
 
+  /**
+   * Opens RocksDB behind a write-back cache. Keys with a two-byte prefix of at least {@code
+   * scannedPrefix} need fast range scans.
+   */
   private KvEngine engine(ClusterConfig.Group group, String directory, int scannedPrefix) {
     return new WriteBackEngine(
         new RocksDbEngine(disk.root(), directory, shared.engines(), staggerIndex(group)),
@@ -104,7 +109,11 @@ final class StateMachines {
         scannedPrefix);
   }
 
-  /** A change history rounds its share down to a power of two, and the cache gets the remainder. */
+  /**
+   * Returns the size of a replica's write-back cache. A {@code KV} replica gets its memory share
+   * twice, for the cache and for its in-memory history of recent changes. The history rounds its
+   * share down to a power of two, and the cache gets the remainder.
+   */
   private int writeBackBytes(ClusterConfig.Group group) {
     int share = shared.caches().allocate(node, group);
     return group.kind() == GroupKind.KV ? 2 * share - Integer.highestOneBit(share) : share;

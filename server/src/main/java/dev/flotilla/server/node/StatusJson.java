@@ -78,7 +78,10 @@ public record StatusJson(ClusterConfig config, ClusterConfig.Node self) {
         "timeSinceContact", peer.getSinceContactMillis());
   }
 
-  /** Returns the body of {@code GET /status}. */
+  /**
+   * Returns the body of {@code GET /status}. A backup target is a storage location, and the
+   * restorable age is the age of the newest point that the most outdated target can restore.
+   */
   Map<String, @Nullable Object> status(NodeStatus status) {
     ReplicaStatus first = status.getReplicasCount() > 0 ? status.getReplicas(0) : null;
     return Json.object(

@@ -66,7 +66,9 @@ final class StatusMeters {
         "Whether backup run should be archiving the log.",
         backup.getContinuous());
     page.gauge(
-        "backup_gaps", "Gaps in the archived log since the backup agent started.", backup.getGaps());
+        "backup_gaps",
+        "Gaps in the archived log since the backup agent started.",
+        backup.getGaps());
     page.gauge(
         "backup_spooled_bytes",
         "Archived log that is buffered on the backup agent's disk, waiting for upload.",
@@ -83,13 +85,16 @@ final class StatusMeters {
   private static void addReplicaMetrics(MetricsPage page, ReplicaStatus replica) {
     page.gauge("raft_has_leader", "Whether the replica knows a leader.", replica.getLeader() != 0);
     page.gauge(
-        "raft_is_leader", "Whether the replica is the leader.", replica.getRole() == Role.ROLE_LEADER);
+        "raft_is_leader",
+        "Whether the replica is the leader.",
+        replica.getRole() == Role.ROLE_LEADER);
     page.gauge(
         "raft_failed",
         "Whether the replica stopped itself.",
         replica.getRole() == Role.ROLE_FAILED);
     page.gauge("raft_term", "The replica's term.", replica.getTerm());
     page.gauge(
+        // The group's time is the replicated clock with which its leader timestamps log entries.
         "raft_time_ahead_seconds",
         "On the leader: how far the group's time is ahead of its voters' clocks.",
         replica.getTimeAheadMillis() / 1e3);
@@ -98,7 +103,8 @@ final class StatusMeters {
     page.gauge("raft_first_index", "First index still in the log.", replica.getFirstIndex());
     page.gauge("raft_last_index", "Last index in the log.", replica.getLastIndex());
     page.gauge("raft_voters", "Voters in the replica's configuration.", replica.getVotersCount());
-    page.gauge("raft_learners", "Learners in the replica's configuration.", replica.getLearnersCount());
+    page.gauge(
+        "raft_learners", "Learners in the replica's configuration.", replica.getLearnersCount());
     page.counter("raft_elections", "Elections this replica started.", replica.getElections());
     page.counter("raft_leader_changes", "Changes of leader seen.", replica.getLeaderChanges());
     page.counter("raft_snapshot_sent", "Snapshots sent.", replica.getSnapshotsSent());

@@ -26,8 +26,8 @@ import org.slf4j.LoggerFactory;
  * A node's opened data directory, in a format that this release supports.
  *
  * @param incarnation the random id that was generated when the directory was created
- * @param level the feature level (the cluster-wide version that enables new formats) recorded in
- *     the directory
+ * @param level the versions recorded in the directory, such as its format and the feature level
+ *     (the cluster-wide version that enables new formats)
  */
 public record NodeDirectory(long incarnation, NodeLevel level) {
   private static final Logger LOG = LoggerFactory.getLogger(NodeDirectory.class);
@@ -48,6 +48,7 @@ public record NodeDirectory(long incarnation, NodeLevel level) {
       RandomStreams random,
       RocksDbResources engines) {
     try {
+      // Converts a directory in the oldest on-disk format, and leaves any other unchanged.
       new Format1Migration(
               config,
               self,

@@ -4,7 +4,8 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * A violation of strict serializability in a history of list-append transactions.
+ * A violation of strict serializability in a history of transactions that read lists and append
+ * unique elements, as in Jepsen's Elle.
  *
  * @param transactions the transactions that exhibit the anomaly; for a cycle, in cycle order
  */

@@ -18,7 +18,7 @@ public final class History {
   private final Map<String, List<RecordedOperation>> byKey = new TreeMap<>();
 
   /**
-   * Creates a history.
+   * Creates a history. As in Jepsen, a process is one sequential client.
    *
    * @throws IllegalArgumentException if the history is ill-formed: a process's operations overlap,
    *     a process continues after an operation with an unknown outcome, or the same value is

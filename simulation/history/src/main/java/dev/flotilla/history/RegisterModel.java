@@ -55,6 +55,7 @@ final class RegisterModel implements Model<RegisterModel.State> {
           switch (answer) {
             case Answer.Written written when written.existed() ->
                 applyWrite(state, null, delete.condition(), written);
+            // A delete may return the value that it removed.
             case Answer.Found deleted ->
                 deleted.value().equals(state.value())
                         && state.allowsRevision(deleted.revision())

@@ -64,6 +64,7 @@ public final class SerializabilityChecker {
      */
     final @Nullable String previous;
 
+    /** Whether a read has revealed the element's position in the list. */
     boolean ordered;
 
     Element(int writer, @Nullable String previous) {
@@ -75,6 +76,10 @@ public final class SerializabilityChecker {
   /** A read that returned {@code length} elements appended by other transactions. */
   private record ObservedPrefix(int reader, int length) {}
 
+  /**
+   * The appends and reads of one key. The longest list that was read defines the order of the
+   * appends.
+   */
   private static final class KeyOrder {
     final Map<String, Element> elements = new LinkedHashMap<>();
     final List<ObservedPrefix> observedPrefixes = new ArrayList<>();

@@ -37,7 +37,10 @@ final class BackupNodes {
   record Components(CutCoordinator coordinator, PinnedCheckpoints checkpoints) {}
 
   private final SimulatedControlPlane controlPlane;
+
+  /** The client whose numbered sequential writes reveal an inconsistent cut. */
   private final WriteChain chain;
+
   private final SplittableRandom random;
   private final Map<Integer, Components> components = new TreeMap<>();
 
@@ -104,6 +107,8 @@ final class BackupNodes {
     @Override
     public CompletableFuture<Optional<HoldReply>> hold(
         int node, String address, HoldRequest request) {
+      // A request with a time limit of 0 holds back no writes. During any other, write at full
+      // speed.
       if (request.getLimitMillis() > 0) {
         chain.speedUp(maxSkewNanos * 3 / 2);
       }

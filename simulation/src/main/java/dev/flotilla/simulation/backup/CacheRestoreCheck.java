@@ -116,6 +116,8 @@ final class CacheRestoreCheck implements LiveLayout, NodeConnections, NodeConnec
       int timeoutMillis,
       Consumer<Reply> onReply) {
     StateMachine machine = Objects.requireNonNull(groups.get(group));
+    // Reply as the group's only voter, whose incarnation (replica id) is the same after each
+    // restore.
     Voter.Builder voter = Voter.newBuilder().setNode(LEADER.node()).setIncarnation(1);
     onReply.accept(
         Reply.newBuilder()

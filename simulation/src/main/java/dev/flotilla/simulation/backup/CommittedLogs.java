@@ -46,6 +46,7 @@ final class CommittedLogs {
   }
 
   private void recordResult(int group, byte[] bytes) {
+    // The ids from KEYSPACE on belong to etcd-style groups, and the lower ones to sharded groups.
     if (group >= Topology.KEYSPACE) {
       CommandResult result = Protobufs.parse(CommandResult.parser(), bytes);
       recordRevisionOrIndex(result.getRevision());

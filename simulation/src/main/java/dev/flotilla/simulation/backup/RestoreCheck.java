@@ -114,9 +114,10 @@ final class RestoreCheck {
   }
 
   /**
-   * Restores and checks every cut, and then the end of the archive. A cut that is not in the
-   * archive, because it was pruned or precedes the first backup, is replayed from the recorded
-   * logs.
+   * Restores and checks every cut, and then the end of the archive (the stored backups and logs,
+   * grouped into one generation per history of the cluster). A cut is identified by its label, a
+   * timestamp. A cut that is not in the archive, because it was pruned or precedes the first
+   * backup, is replayed from the recorded logs.
    */
   void check(List<TakenCut> cuts) throws IOException {
     List<Generation> generations = archive.generations();
@@ -148,7 +149,10 @@ final class RestoreCheck {
     world.marks().hit(CoverageMark.END_RESTORED);
   }
 
-  /** Returns the cut without the fields that the backup service adds when archiving it. */
+  /**
+   * Returns the cut without the fields that the backup service adds when archiving it: the wall
+   * clock, and the descriptions of newly added groups.
+   */
   private static ArchivedCut withoutArchiveFields(ArchivedCut archived) {
     ArchivedCut.Builder cut = archived.toBuilder().clearClockMillis();
     cut.getPositionsBuilderList().forEach(CutPosition.Builder::clearAdded);
@@ -198,6 +202,7 @@ final class RestoreCheck {
         .marks()
         .hitIf(
             sharded.stream().anyMatch(it -> !it.frozenSlots().isEmpty()),
+            // Slots are frozen during the final handover of a migration.
             CoverageMark.CUT_WITH_FROZEN_SLOTS);
     world
         .marks()
@@ -209,6 +214,7 @@ final class RestoreCheck {
     Optional<ByteString> quotas = quotasIn(oldGroups);
     RestoredCluster cluster =
         Rebuild.of(oldGroups, state, options, workspace, ProgressMeter.silent());
+    // Sharded groups have ids below KEYSPACE. The others are etcd-style groups.
     SortedMap<Integer, StateMachine> machines = new TreeMap<>();
     for (RestoredCluster.Group group : cluster.groups()) {
       machines.put(
@@ -257,8 +263,9 @@ final class RestoreCheck {
   }
 
   /**
-   * Checks that the primary group ("anchor" on the wire) rejects a late Commit. The coordinator of
-   * a large transaction may outlive a restore that has dropped its write intents.
+   * Checks that the transaction's primary group ("anchor" on the wire) rejects a late Commit as
+   * fenced. The coordinator of a large (multi-step, two-phase locking) transaction may outlive a
+   * restore that has dropped its write intents.
    */
   private void requireRefused(StateMachine primary, Command commit) {
     CommandResult result =
@@ -287,6 +294,7 @@ final class RestoreCheck {
       throw new Violation("a backup keeps the quotas", "the restored meta has " + restored);
     }
     List<Quota> quotas = Protobufs.parse(QuotaList.parser(), list).getQuotasList();
+    // The origin is the log position at which all restored groups start.
     QuotaChecks.requireCountedAfterRestore(quotas, cluster.origin().index(), groups);
     world.marks().hitIf(!quotas.isEmpty(), CoverageMark.QUOTA_RESTORED);
   }

@@ -30,7 +30,9 @@ import java.util.function.IntFunction;
  */
 record RestoredTransactionCheck(
     TxnWorkload workload, CoverageMarks marks, IntFunction<StateMachine> owner) {
+  /** The maximum number of Commits that are resent after the restore. */
   private static final int LATE_COMMITS = 12;
+
   private static final int MAX_COUNTER_BYTES = 20;
 
   void check(TakenCut cut, Collection<StateMachine> groups) {

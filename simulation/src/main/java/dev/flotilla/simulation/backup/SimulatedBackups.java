@@ -52,6 +52,8 @@ public final class SimulatedBackups {
   private final RecoveryCheck recovery;
   private final ServiceSettings settings;
   private final SplittableRandom random;
+
+  /** The agent's local disk, which buffers log entries until they are uploaded. */
   private MemoryTarget spool = new MemoryTarget();
 
   /** The agent's periodic tasks, or an empty list while the agent is down. */
@@ -86,6 +88,8 @@ public final class SimulatedBackups {
     this.target = new CheckedTarget(world, this::checkRetention);
     this.recovery = new RecoveryCheck(world, chain);
     this.random = world.randomStream(22_004, 0);
+    // Arguments: backup interval, retention, cut interval, pruning interval, spool size, and
+    // whether a backup verifies the objects that it shares with earlier ones.
     this.settings =
         new ServiceSettings(
             Duration.ofMillis(1_500 + random.nextInt(3_000)),
@@ -113,7 +117,8 @@ public final class SimulatedBackups {
       return;
     }
     long cutMillis = ObjectNames.millisOf(backup);
-    // A group's clock may lag slightly behind correct wall clocks.
+    // A cut is labeled with the metadata group's replicated clock, which may lag slightly behind
+    // correct wall clocks.
     long slackNanos = clock.hasJumped() ? settings.retention().toNanos() / 2 : 0;
     long retentionStartNanos =
         world.timeline().nowNanos() - settings.retention().toNanos() + slackNanos;
@@ -230,7 +235,10 @@ public final class SimulatedBackups {
     }
   }
 
-  /** Returns whether the archive can restore a cut that began after the last write. */
+  /**
+   * Returns whether any generation (history of the cluster between restores) in the archive can
+   * restore a cut that began after the last write.
+   */
   private boolean hasCaughtUp() throws IOException {
     long lastNanos = chain.writes().getLast().ackedNanos();
     long newestMillis =

@@ -53,7 +53,8 @@ import org.jspecify.annotations.Nullable;
  * The simulated cluster as seen by the agent (the backup process), which reads logs, checkpoints
  * and consistent cuts (one log position per group) over the last balancer's network links. Replaces
  * the gRPC adapter, but locates replicas directly, and keeps the backup record (the writer's lease
- * and progress) in a field instead of the metadata group.
+ * and progress for each target, or storage location) in a field instead of the metadata group. A
+ * cut's label is the metadata group's time at the cut.
  */
 final class SimulatedSource implements ClusterSource {
   private static final long CALL_TIMEOUT_NANOS = 1_200_000_000L;
@@ -107,6 +108,9 @@ final class SimulatedSource implements ClusterSource {
     return Optional.ofNullable(metaChecker.state()).orElseThrow(() -> unavailable("meta is empty"));
   }
 
+  /**
+   * Returns the groups and the feature level (the cluster-wide version that enables new formats).
+   */
   @Override
   public ClusterLayout layout() throws SourceException {
     return ClusterLayout.newBuilder()
@@ -150,6 +154,10 @@ final class SimulatedSource implements ClusterSource {
             .build();
       }
 
+      /**
+       * Starts a new generation (history of the cluster in the archive) if the given one is
+       * current.
+       */
       @Override
       public BackupRecord leaveGeneration(long generation) {
         return update(request.clone().clearProgress().setLeaveGeneration(generation).build());
@@ -397,6 +405,7 @@ final class SimulatedSource implements ClusterSource {
   }
 
   private SourceException translate(Throwable failure) {
+    // Count the failed ("void") attempts to take a cut.
     world.marks().hitIf(failure instanceof CutFailedException, CoverageMark.CUT_VOID);
     Reason reason =
         failure instanceof BackupRefusedException refused

@@ -17,7 +17,8 @@ import java.util.function.LongSupplier;
 /**
  * A decorator that checks the simulator's invariants on the calls to a replica's state machine.
  *
- * @param maxClockMillis supplies an upper bound for the group's clock
+ * @param maxClockMillis supplies an upper bound for the group's clock, the replicated time with
+ *     which the leader timestamps log entries
  */
 record CheckedStateMachine(
     int node, StateMachine machine, ApplyChecker checker, LongSupplier maxClockMillis, World world)
@@ -60,15 +61,16 @@ record CheckedStateMachine(
       for (int i = 0; i < entries.size(); i++) {
         checker.onApplied(node, entries.get(i), results.get(i));
       }
-      // Scanning after every client write would be too slow. A wrong count persists, so a later
-      // scan still finds it.
+      // Checking the quotas' usage counters takes a full scan, which would be too slow after every
+      // client write. A wrong count persists, so a later scan still finds it.
       if (entries.stream().anyMatch(entry -> !entry.fromClients())) {
         QuotaChecks.requireCorrectUsage(machine, "n" + node + " at " + machine.applied());
       }
       if (entries.stream().anyMatch(entry -> entry.index() % ENTRIES_PER_COUNTER_AUDIT == 0)) {
         StateAudits.requireCorrectKeyCounts(machine, "n" + node + " at " + machine.applied());
-        // Pages that large transactions stage before they commit are gone by the end of a run, so
-        // the audit for orphaned pages must also happen during the run.
+        // A multi-step transaction stages a Redis collection's B+tree pages before it commits.
+        // Those pages are gone by the end of a run, so the audit for orphaned pages must also
+        // happen during the run.
         if (machine instanceof KvStateMachine
             && world.marks().count(CoverageMark.NEW_PAGES_STAGED) > 0) {
           StateAudits.requireConsistent(machine, "n" + node + " at " + machine.applied());
@@ -106,12 +108,17 @@ record CheckedStateMachine(
     return result;
   }
 
+  /** Answers an internal query, which comes from a node instead of a client. */
   @Override
   public byte[] queryOwn(byte[] query, long groupMillis) {
     world.check(() -> checkTime(groupMillis));
     return machine.queryOwn(query, groupMillis);
   }
 
+  /**
+   * Answers a roll call, the ReadIndex-style quorum check with which a balancer validates its
+   * cache.
+   */
   @Override
   public byte[] rollCall(byte[] request) {
     return machine.rollCall(request);
@@ -132,6 +139,7 @@ record CheckedStateMachine(
     return machine.size();
   }
 
+  /** Returns statistics on the unfinished two-phase commits. */
   @Override
   public Unfinished unfinished() {
     return machine.unfinished();
@@ -179,11 +187,13 @@ record CheckedStateMachine(
     return machine.freesSpace(command);
   }
 
+  /** Returns whether the command eventually shrinks the state, as setting a TTL does. */
   @Override
   public boolean leadsToSpace(byte[] command) {
     return machine.leadsToSpace(command);
   }
 
+  /** Returns whether the request is accepted although it exceeds the group's size limit. */
   @Override
   public boolean acceptsLarge(byte[] request, boolean isCommand) {
     return machine.acceptsLarge(request, isCommand);
@@ -194,6 +204,7 @@ record CheckedStateMachine(
     return machine.screensCommands();
   }
 
+  /** Returns a result with which the leader rejects the command instead of proposing it, if any. */
   @Override
   public Optional<byte[]> screen(byte[] command, long groupMillis) {
     return machine.screen(command, groupMillis);
@@ -209,6 +220,7 @@ record CheckedStateMachine(
     return machine.stateHash();
   }
 
+  /** Returns the next command that the state machine has scheduled for the leader to propose. */
   @Override
   public Optional<Wake> wake() {
     return machine.wake();

@@ -13,8 +13,9 @@ import java.util.Map;
 import java.util.function.BiPredicate;
 
 /**
- * Checks that the terms, votes and acknowledgements that a replica has sent survive its restarts.
- * References such as H14 are to docs/internals/hazards.md.
+ * Checks that the terms, votes and acknowledgements that a replica has sent survive its restarts. A
+ * log's base is the position up to which it has been compacted. References such as H14 are to
+ * docs/internals/hazards.md.
  */
 final class DurabilityChecker {
   /** The term and the end of the log in a candidate's vote request. */

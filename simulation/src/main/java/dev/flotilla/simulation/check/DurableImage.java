@@ -36,6 +36,7 @@ final class DurableImage implements AutoCloseable {
           WriteAheadLog.open(
               image,
               "wal",
+              // The incarnation is the random id of the node's data directory.
               new LogIdentity(node, identity.incarnation()),
               options,
               BackgroundWork.INLINE);
@@ -48,7 +49,9 @@ final class DurableImage implements AutoCloseable {
     return log.group(group).map(GroupLog::hardState).orElse(HardState.INITIAL);
   }
 
-  /** Returns whether the group's log contains the entry or has compacted it. */
+  /**
+   * Returns whether the group's log contains the entry, or its base (compaction point) covers it.
+   */
   boolean contains(int group, long index, long term) {
     GroupLog stored = log.group(group).orElse(null);
     if (stored == null || index > stored.lastIndex()) {

@@ -20,6 +20,9 @@ import java.util.Objects;
  * Checks the node health states (health marks) stored in the metadata group against the faults that
  * the simulator injected. Only an unresponsive node may be declared dead. Only a node that performs
  * worse than its peers may be marked degraded, and at most a minority of each group.
+ *
+ * @param conditions the record of when faults may have slowed each node ({@code MAYBE_UNHEALTHY})
+ *     or delayed its health reports ({@code MAYBE_UNREPORTED})
  */
 public record HealthChecker(World world, NodeConditions conditions) {
   /**

@@ -86,7 +86,13 @@ final class IntentChecker {
 
   private final CoverageMarks marks;
   private final SlotOwnership owners;
+
+  /**
+   * Tests whether a key is locked by an ordinary transaction, which locks its keys with one Prepare
+   * per group.
+   */
   private final Predicate<ByteString> hasOrdinaryLock;
+
   private final Map<HeaderId, Header> headers = new LinkedHashMap<>();
   private final Set<Grant> grants = new HashSet<>();
   private final Set<HeaderId> applied = new HashSet<>();
@@ -118,6 +124,10 @@ final class IntentChecker {
     return headers.get(new HeaderId(attempt.getRandom(), slot));
   }
 
+  /**
+   * Checks a Lock, Stage or Prepare step. A step is <i>fenced</i> if it is rejected because its
+   * attempt can no longer commit.
+   */
   void checkStep(AppliedStep step, LargeStep large) {
     if (step.result().getStatus() != Status.STATUS_OK) {
       marks.hitIf(
@@ -132,6 +142,7 @@ final class IntentChecker {
         header.leaseUntilMillis = step.clockMillis() + large.getLeaseMillis();
       }
     }
+    // As in wait-die, the younger of two conflicting attempts must abort.
     marks.hitIf(step.result().getMustAbort(), CoverageMark.YOUNGER_ATTEMPT_DIED);
     for (int i = 0; i < large.getOpsCount(); i++) {
       ByteString key = CommandOperation.of(large.getOps(i)).key(large.getOps(i));
@@ -146,6 +157,8 @@ final class IntentChecker {
       } else if (large.getKind() == LargeStep.Kind.KIND_STAGE) {
         header.hasStagedPages = true;
         marks.hit(
+            // A put that keeps the key's parts (B+tree pages) edits the collection instead of
+            // replacing it.
             large.getOps(i).getPut().getKeepParts()
                 ? CoverageMark.EDITED_PAGES_STAGED
                 : CoverageMark.NEW_PAGES_STAGED);
@@ -192,6 +205,9 @@ final class IntentChecker {
     }
   }
 
+  /**
+   * Checks a successful Commit, whose decision lists the slot and number of each header to apply.
+   */
   void checkCommit(AppliedStep step, Commit commit) {
     for (SlotLock listed : commit.getLocksList()) {
       Header header = header(commit.getAttempt(), listed.getSlot());
@@ -251,6 +267,7 @@ final class IntentChecker {
 
   void checkResolve(AppliedStep step, Resolve resolve) {
     boolean isLast = step.result().getStatus() == Status.STATUS_OK;
+    // An unfinished Resolve returns the number of headers that it has completed.
     long resolvedCount = isLast ? resolve.getLocksCount() : step.result().getNumber();
     marks.hitIf(!isLast, CoverageMark.RESOLVE_LEFT_INTENTS);
     for (int i = 0; i < resolve.getLocksCount() && i <= resolvedCount; i++) {
@@ -288,6 +305,7 @@ final class IntentChecker {
 
   /**
    * Checks a large transaction's snapshot read that was served from the newest state of its group.
+   * The snapshot's owner is the reading attempt, and its part holds the reads for this group.
    */
   void checkRead(Snapshot snapshot, QueryResult result) {
     if (result.getLocked().getAttempt().equals(snapshot.getOwner())) {

@@ -38,7 +38,9 @@ import java.util.function.IntPredicate;
 /**
  * Checks the Raft, durability and resource invariants after every event of a simulation run. A pass
  * is one iteration of a node's thread, a roll call is a balancer's ReadIndex-style quorum check,
- * and an incarnation is a replica's random id, which changes when its disk is lost.
+ * and an incarnation is a replica's random id, which changes when its disk is lost. A log's base is
+ * its compaction point, bulk messages transfer snapshots, and a host is damaged from the loss or
+ * corruption of its disk until it has rejoined its groups.
  */
 public final class InvariantChecker implements RunObserver {
   /**
@@ -167,6 +169,7 @@ public final class InvariantChecker implements RunObserver {
     }
     Host.Exit exit = host.exit();
     if (exit != null) {
+      // A node exits with code 70 after a storage failure.
       marks.hitIf(exit.code() == 70, CoverageMark.EXIT_70);
       if (exit.code() != 70 || !host.hasStorageFault()) {
         world.report(
@@ -554,8 +557,9 @@ public final class InvariantChecker implements RunObserver {
   }
 
   /**
-   * Returns an upper bound for the group's clock: the second-highest wall clock plus a tolerance.
-   * Advancing the group's clock takes a quorum, which has at least two nodes.
+   * Returns an upper bound for the group's clock (the replicated time of its log entries): the
+   * second-highest wall clock plus a tolerance. Advancing the group's clock takes a quorum, which
+   * has at least two nodes.
    */
   private long maxClockMillis(int group) {
     long[] latest =

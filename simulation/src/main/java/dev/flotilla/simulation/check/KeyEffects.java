@@ -65,6 +65,7 @@ final class KeyEffects {
     Event.Builder event = Event.newBuilder();
     return switch (op.getOpCase()) {
       case PUT -> event.setKv(kv.setValue(op.getPut().getValue())).build();
+      // ADD increments a counter, and its result has the new value.
       case ADD ->
           event.setKv(kv.setValue(ByteString.copyFromUtf8("" + result.getNumber()))).build();
       case DELETE ->

@@ -48,6 +48,7 @@ public final class KeyHistory {
    */
   record CommandId(int slot, long clientIdHigh, long clientIdLow, long seq) {}
 
+  /** The first execution of a command, with which its retries are compared. */
   record Effect(int group, long index, Command command, CommandResult result) {}
 
   /**

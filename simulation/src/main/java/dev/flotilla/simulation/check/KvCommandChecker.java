@@ -83,7 +83,9 @@ public final class KvCommandChecker implements CommandChecker {
   }
 
   /**
-   * Checks that a quota evicted only eligible keys, and applies the checks for a delete to each.
+   * Checks that a storage quota evicted only eligible keys, and applies the checks for a delete to
+   * each. The result has the revision of each candidate's (victim's) delete, or 0 if the key was
+   * kept.
    */
   private void checkEviction(long index, Evict evict, QuotaResult result) {
     for (int i = 0; i < result.getDeletesCount(); i++) {
@@ -114,8 +116,10 @@ public final class KvCommandChecker implements CommandChecker {
         }
       }
       case BATCH -> checkBatch(index, command, result);
+      // The steps of two-phase commit, and of large transactions (which use two-phase locking).
       case PREPARE, COMMIT, RESOLVE, FORGET, ABORT, LARGE_STEP ->
           transactions.checkStep(new AppliedStep(group, index, clockMillis, command, result));
+      // A tick advances the group's clock, so that keys expire.
       case TICK -> marks.hit(CoverageMark.KEY_EXPIRED);
       case OP_NOT_SET -> {}
       default -> checkAppliedOnce(index, keyOf(command), command, result);
@@ -123,6 +127,7 @@ public final class KvCommandChecker implements CommandChecker {
   }
 
   private void checkBatch(long index, Command command, CommandResult result) {
+    // A batch is deduplicated as a whole, in the client's session in one slot.
     if (!isFirstExecution(index, command.getBatch().getSessionSlot(), command, result)) {
       marks.hitIf(result.getStatus() == Status.STATUS_OK, CoverageMark.BATCH_ANSWERED_FROM_SESSION);
       return;
@@ -189,6 +194,7 @@ public final class KvCommandChecker implements CommandChecker {
     marks.hitIf(result.getStatus() == Status.STATUS_SESSION_EXPIRED, CoverageMark.SESSION_EXPIRED);
     CommandId commandId =
         new CommandId(slot, command.getClientIdHigh(), command.getClientIdLow(), command.getSeq());
+    // The client's watermark of received responses may differ between retries.
     Command content = command.toBuilder().clearAckedBelow().build();
     Effect first = history.effects.get(commandId);
     marks.hitIf(
@@ -267,6 +273,7 @@ public final class KvCommandChecker implements CommandChecker {
   @Override
   public void onQueried(int node, long index, byte[] queryBytes, byte[] result) {
     Query query = parse(Query.parser(), queryBytes);
+    // A snapshot read has an owner if it is part of a large transaction.
     if (query.getSnapshot().hasOwner() && index == lastIndex) {
       transactions.checkLargeTxnRead(query, parse(QueryResult.parser(), result));
     }
@@ -274,6 +281,7 @@ public final class KvCommandChecker implements CommandChecker {
       return;
     }
     QueryResult response = parse(QueryResult.parser(), result);
+    // The epoch is the version of the group's slot assignment.
     long epoch = owners.servedAt(group, index).epoch();
     if (response.getEpoch() != epoch) {
       throw new Violation(
@@ -301,8 +309,8 @@ public final class KvCommandChecker implements CommandChecker {
   private void checkGet(int node, long index, ByteString key, QueryResult response) {
     int slot = Slots.of(key.toByteArray());
     owners.checkResponse(group, index, slot, response.getStatus());
-    // Keys with this prefix also get stale reads, whose timestamps do not constrain the slot's next
-    // owner.
+    // Access times are recorded to check that a slot's time never goes back after a move. Keys with
+    // this prefix are exempt, because they also get stale reads.
     if (!key.startsWith(KeyHistory.CHECKED_PREFIX)
         && owners.servedAt(group, index).slots().get(slot)) {
       owners.recordAccess(slot, response.getClockMillis());

@@ -6,8 +6,9 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Checks that the logs of all replicas have the same chained checksum, which covers an entry and
- * all its predecessors, at the same position.
+ * Checks that the logs of all replicas have the same chained checksum ("chain"), which covers an
+ * entry and all its predecessors, at the same position. Each log is checked at its last entry and
+ * at its base (compaction point).
  */
 final class LogChecksumChecker {
   private record Position(int group, long index, long term) {}

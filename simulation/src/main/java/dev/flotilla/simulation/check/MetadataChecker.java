@@ -102,12 +102,17 @@ public final class MetadataChecker implements CommandChecker {
     }
   }
 
-  /** Returns the move that this change commits, if any. */
+  /**
+   * Checks the moves' phase transitions (from waiting to copying, and then to committed or
+   * aborted), and returns the move that this change commits, if any.
+   */
   private @Nullable Move checkMoves(ClusterState before, ClusterState after) {
     Move committed = null;
     BitSet moving = new BitSet();
     for (Move move : after.moves().values()) {
       require(
+          // A move's problem is its last error message. This one means that the source's data
+          // changed after the slots were frozen for the handover.
           !move.getProblem().contains("keeps the moved slots"),
           "frozen slots do not change",
           move.getProblem(),
@@ -175,6 +180,8 @@ public final class MetadataChecker implements CommandChecker {
           after);
     }
     require(owners.equals(after.slots().owners()), rule, "other slots have changed", after);
+    // The epoch is the slot table's version. A group's epoch is that of the last change to its
+    // slots.
     long epoch = after.slots().epoch();
     require(
         epoch > before.slots().epoch()
@@ -199,6 +206,7 @@ public final class MetadataChecker implements CommandChecker {
                     : CoverageMark.EMPTY_GROUP_REMOVED);
           } else if (spec.getState() == GroupState.GROUP_STATE_ACTIVE) {
             marks.hitIf(
+                // FOUNDING is the wire name for a group that is bootstrapping.
                 previous.getState() == GroupState.GROUP_STATE_FOUNDING, CoverageMark.GROUP_ADDED);
             marks.hitIf(
                 previous.getState() == GroupState.GROUP_STATE_DRAINING,

@@ -26,6 +26,11 @@ public final class MvccCommandChecker implements CommandChecker {
   private final int group;
   private final CoverageMarks marks;
   private final MvccModel model = new MvccModel();
+
+  /**
+   * The first result of each command, which the client's session (its deduplication state) must
+   * return for every retry.
+   */
   private final Map<CommandId, CommandResult> firstResults = new HashMap<>();
 
   public MvccCommandChecker(int group, CoverageMarks marks) {

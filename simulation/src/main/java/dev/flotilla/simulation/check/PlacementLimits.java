@@ -17,20 +17,27 @@ import java.util.stream.IntStream;
 public final class PlacementLimits {
   public static final Duration DEAD_AFTER = Duration.ofSeconds(2);
   public static final Duration DEGRADED_AFTER = Duration.ofSeconds(2);
+
+  /** The minimum time between optional changes to one group's members or leader. */
   public static final Duration COOLDOWN = Duration.ofMillis(2_500);
+
   public static final Duration MIN_UPTIME = Duration.ofSeconds(2);
   public static final int MAX_MOVES = 2;
   public static final int MAX_DISK_PERCENT = 80;
 
   public static final HealthSettings HEALTH =
       new HealthSettings(
+          // The report interval and window, and the failure detector's allowed pause and minimum
+          // deviation.
           Duration.ofMillis(200),
           Duration.ofMillis(1_500),
           Duration.ofMillis(400),
           Duration.ofMillis(50),
           DEGRADED_AFTER,
+          // The time until a degraded node counts as recovered.
           Duration.ofSeconds(2),
           DEAD_AFTER,
+          // How long the time of a node's return is retained.
           Duration.ZERO);
 
   public static final PlacementSettings PLACEMENT =

@@ -36,6 +36,10 @@ public final class PlannerStepChecker {
   /**
    * A step that the planner has started.
    *
+   * @param rule the reason for the step. EVACUATE moves a leader off a degraded or paused node, and
+   *     PREFER to a preferred site (data center). REPAIR replaces a dead node's replica, DRAIN
+   *     empties a node on an operator's order, and SPREAD distributes voters over zones. SHARE,
+   *     REPLICAS and LEADERS balance data sizes, replica counts and leader counts
    * @param atNanos the time at which the driver decided on the step
    */
   private record StartedStep(PlacementRule rule, int group, int from, int to, long atNanos) {

@@ -57,6 +57,7 @@ public final class QuotaChecks {
   }
 
   private static List<QuotaUse> usagesOf(StateMachine machine) {
+    // queryOwn runs a privileged, node-internal query.
     return Protobufs.parse(QuotaResult.parser(), machine.queryOwn(USAGE_QUERY, 0)).getUsesList();
   }
 
@@ -75,6 +76,7 @@ public final class QuotaChecks {
       if (quota.getOnlyVolatile()) {
         evictable = groupUsages.stream().mapToLong(QuotaUse::getVolatileBytes).sum();
       }
+      // A rule's fullMillis is how long the group rejects writes that add bytes.
       boolean isFull = sum - evictable >= quota.getBytes();
       if ((evictable > 0 && sum > quota.getBytes())
           || groupUsages.stream()
@@ -103,6 +105,8 @@ public final class QuotaChecks {
             .setOnlyVolatile(quota.getOnlyVolatile()));
     for (StateMachine group : groups) {
       applyInternal(group, QuotaCommand.newBuilder().setSet(rules).build().toByteArray());
+      // Finish the initial usage scan. wake() returns the next command that the state machine has
+      // scheduled for itself.
       while (usagesOf(group).stream().anyMatch(QuotaUse::getCounting)) {
         applyInternal(group, group.wake().orElseThrow().command());
       }

@@ -552,6 +552,7 @@ final class RaftLogChecker {
         voters.add(
             new ElectionRestrictionChecker.Voter(
                 node,
+                // The replica's random id, which changes when its data is lost.
                 shadow.status.incarnation(),
                 shadow.status.membershipStatus(),
                 shadow.status.membership(),

@@ -91,6 +91,7 @@ final class RollCallChecker {
     VisibleCommit before = visibleCommits.getOrDefault(group, NO_COMMIT);
     return reply -> {
       StateMachine machine = host.stateMachine(group);
+      // Only a leader's reply has the leadership field.
       if (!reply.hasLeadership() || machine == null) {
         return;
       }

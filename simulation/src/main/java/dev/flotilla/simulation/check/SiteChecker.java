@@ -65,7 +65,10 @@ public final class SiteChecker {
     this.outages = new SiteOutageTracker(world);
   }
 
-  /** Checks the current voters and leaders. Must be called periodically. */
+  /**
+   * Checks the current voters and leaders. Must be called periodically. Also records the coverage
+   * of moves (slot migrations) during a site outage.
+   */
   public void sample() {
     outages.sample();
     world.groups().forEach(this::checkVoters);
@@ -119,6 +122,10 @@ public final class SiteChecker {
     }
   }
 
+  /**
+   * Checks the leader's site. In the coverage marks, "judged" means that a rule's preconditions
+   * were met, and "away" means unavailable.
+   */
   private void checkLeader(ClusterState state, int group) {
     Host leader = world.leader(group);
     int best = bestSite(state, group);
@@ -185,6 +192,7 @@ public final class SiteChecker {
     LeaderMove move = spec.getLeaderMove();
     long atNanos = HostClock.timelineNanos(move.getCause().getStartedAtMillis());
     String description = "g" + spec.getId() + ": " + Protobufs.oneLine(move);
+    // An evacuation moves a leadership off a degraded or paused node.
     if (move.getCause().getRule().equals(PlacementRule.EVACUATE.text())) {
       Voters known = voters.get(spec.getId());
       boolean ruleApplies =

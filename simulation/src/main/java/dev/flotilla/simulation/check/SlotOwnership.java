@@ -131,7 +131,11 @@ public final class SlotOwnership {
     }
   }
 
-  /** Checks a step of a move that a group has applied. */
+  /**
+   * Checks a step of a move that a group has applied. After a commit, the target activates (starts
+   * serving) the slots, and the source releases them. A trim deletes the copy that is no longer
+   * needed.
+   */
   void checkMoveStep(int id, long index, MoveCommand step, MoveResult result) {
     Group group = group(id);
     long moveId = step.getMoveId();
@@ -143,6 +147,7 @@ public final class SlotOwnership {
     }
     boolean isSource = id == move.getSource();
     boolean older = moveId < (isSource ? group.outgoing : group.incoming);
+    // A seal is too early until the target's clock has reached the source's.
     marks.hitIf(
         result.getStatus() == MoveStatus.MOVE_STATUS_EARLY, CoverageMark.SEAL_WAITED_FOR_TIME);
     if (result.getMessage().contains("differs")) {

@@ -35,6 +35,7 @@ public final class StateAudits {
   /** Checks that no lock, intent or commit decision of any transaction is still stored. */
   public static void requireNoTransactionState(StateMachine machine, String rule) {
     Query query = Query.newBuilder().setUnfinished(ListUnfinished.newBuilder().setLimit(9)).build();
+    // queryOwn runs a privileged, node-internal query.
     QueryResult remaining =
         Protobufs.parse(QueryResult.parser(), machine.queryOwn(query.toByteArray(), 0));
     if (remaining.getStatus() != Status.STATUS_OK

@@ -63,7 +63,10 @@ public final class TxnChecker {
   /** A Commit that has stored a decision. */
   public record DecidedCommit(long atNanos, Command commit) {}
 
-  /** An attempt's identity, with a hash code that is equal in every JVM. */
+  /**
+   * The identity of an attempt (one try of a transaction), with a hash code that is equal in every
+   * JVM.
+   */
   private record AttemptId(long ballot, long random) {
     AttemptId(Attempt attempt) {
       this(attempt.getBallot(), attempt.getRandom());
@@ -108,7 +111,10 @@ public final class TxnChecker {
     this.intents = new IntentChecker(marks, owners, key -> lockedKeys.get(key) != null);
   }
 
-  /** Describes the remaining locks and decisions, or returns an empty list if there are none. */
+  /**
+   * Describes the remaining locks and decisions, or returns an empty list if there are none. A
+   * header is the record that groups a large transaction's intents in one slot.
+   */
   public List<String> unfinished() {
     return lockedKeys.isEmpty() && decisions.isEmpty() && intents.headerCount() == 0
         ? List.of()
@@ -155,6 +161,7 @@ public final class TxnChecker {
     }
   }
 
+  /** Checks a step that was rejected because it encountered a lock or a move (slot migration). */
   private void checkRejected(AppliedStep step) {
     if (!step.result().hasLocked()) {
       marks.hit(
@@ -205,6 +212,7 @@ public final class TxnChecker {
           throw new Violation(
               UNCHANGED_RULE, key.key().toStringUtf8() + " has expired under its lock");
         }
+        // A read may ignore a lock that was acquired after the read began.
         marks.hitIf(
             key.change() != null && response.getStatus() == Status.STATUS_OK,
             CoverageMark.READ_PASSED_LATER_LOCK);
@@ -216,6 +224,9 @@ public final class TxnChecker {
     owners.checkResponse(step.group(), step.index(), slot, Status.STATUS_OK);
   }
 
+  /**
+   * Checks a part (a transaction's operations in one group), and returns its effects on the keys.
+   */
   private List<KeyEffect> checkOperations(
       AppliedStep step, Part part, List<CommandResult> results) {
     List<KeyEffect> keys = KeyEffects.of(part, results);
@@ -245,6 +256,10 @@ public final class TxnChecker {
     }
   }
 
+  /**
+   * Checks a Commit. {@code Keep} selects what the client's session stores for retries: all
+   * results, only the outcome, or nothing for a read-only transaction (a snapshot).
+   */
   private void checkCommit(AppliedStep step, Commit commit) {
     int primarySlot = commit.getAttempt().getAnchorSlot();
     requireServed(step, primarySlot);

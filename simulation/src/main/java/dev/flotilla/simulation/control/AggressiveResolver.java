@@ -59,8 +59,8 @@ record AggressiveResolver(LockResolver.Node node, GroupCalls groups, int lockTim
   @Override
   public CompletableFuture<ByteString> command(int group, ByteString command, long timeoutNanos) {
     Command.Builder step = Protobufs.parse(Command.parser(), command).toBuilder();
-    // Ballot 1 (the lowest conflict-ordering number) identifies large multi-step transactions. With
-    // the usual batch size, a single Resolve would release all their locks.
+    // Large (multi-step) transactions always have ballot 1, the lowest number for ordering
+    // conflicts. Make their Resolve, the request that releases locks, take several batches.
     if (step.getResolve().getAttempt().getBallot() == 1) {
       step.getResolveBuilder().setMaxRecords(2);
     }

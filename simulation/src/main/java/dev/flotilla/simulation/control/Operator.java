@@ -73,7 +73,10 @@ public final class Operator {
         .anyMatch(request -> !request.done().isDone() && !request.process().hasEnded());
   }
 
-  /** Returns whether no request is in flight and no group is waiting for its first election. */
+  /**
+   * Returns whether no request is in flight and no group is still bootstrapping (FOUNDING), that
+   * is, waiting for its first election.
+   */
   public boolean isSettled() {
     return !isBusy()
         && groups().noneMatch(spec -> spec.getState() == GroupState.GROUP_STATE_FOUNDING);
@@ -106,7 +109,7 @@ public final class Operator {
     }
   }
 
-  /** Removes a group. Selector 0 picks the newest. */
+  /** Removes a group, even if that deletes data. Selector 0 picks the newest. */
   public void removeGroup(int selector) {
     pick(groups(), selector)
         .ifPresent(name ->
@@ -192,8 +195,8 @@ public final class Operator {
   }
 
   /**
-   * Returns the groups that may be changed. Excludes the metadata group, and the initial MVCC
-   * group, which the workload needs.
+   * Returns the groups that may be changed. Excludes the metadata group, and the initial MVCC group
+   * ({@code KEYSPACE}), which the workload needs.
    */
   private Stream<GroupSpec> groups() {
     return Optional.ofNullable(metaChecker.state()).stream()

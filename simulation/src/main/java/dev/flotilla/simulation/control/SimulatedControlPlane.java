@@ -86,19 +86,25 @@ public final class SimulatedControlPlane {
    */
   private static MoveSettings moveSettings(SplittableRandom random) {
     return new MoveSettings(
+        // The slots and bytes per move, and the number of parallel moves.
         1_024 << random.nextInt(3),
         2L << 10 << random.nextInt(6),
         1 + random.nextInt(4),
+        // The page size, the uncopied bytes at which the slots are frozen (blocked for the
+        // handover), and the records deleted per log entry.
         128 << 10 << random.nextInt(3),
         random.nextInt(3) * 512,
         500 + random.nextInt(501),
+        // Under client load: the size of the first move, and the percentage of time that moves get
+        // at least.
         16L << 10 << random.nextInt(8),
         6 << random.nextInt(5),
         MoveSettings.DEFAULT.freezeLimit());
   }
 
   /**
-   * Makes moves large and barely throttled, so that they finish while the clients are still active.
+   * Makes moves large (8,192 slots) and barely throttled (active 90% of the time), so that they
+   * finish while the clients are still active.
    */
   public void speedUpMoves() {
     MoveSettings defaults = MoveSettings.DEFAULT;
@@ -124,6 +130,10 @@ public final class SimulatedControlPlane {
         .build();
   }
 
+  /**
+   * Starts a node's control plane with the last layout (slot table and group members) that the node
+   * knew.
+   */
   private void onNodeStarted(Host host) {
     SimulatedNodeControl before = nodes.get(host.id());
     SimulatedNodeControl node =
@@ -204,7 +214,7 @@ public final class SimulatedControlPlane {
 
   /**
    * Describes how the cluster still differs from its desired state. The list is empty once the
-   * cluster has converged.
+   * cluster has converged. A FOUNDING group is still bootstrapping.
    */
   public List<String> unmetConditions() {
     ClusterState state = metaChecker.state();
@@ -268,6 +278,8 @@ public final class SimulatedControlPlane {
       if (machine == null || world.isMvccGroup(group)) {
         continue;
       }
+      // A Survey returns the sizes of the slots' records. queryOwn runs it as a node-internal
+      // query.
       Survey.Builder survey = Survey.newBuilder();
       IntStream.range(0, Slots.COUNT)
           .filter(slot -> slots.groupOf(slot) != group)

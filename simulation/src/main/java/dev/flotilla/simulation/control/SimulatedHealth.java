@@ -35,6 +35,7 @@ final class SimulatedHealth {
     world.balancers().forEach(balancer -> balancer.onStart(this::start));
   }
 
+  /** Starts a balancer's heartbeats to the nodes in its layout (slot table and group members). */
   private void start(RouterProcess balancer) {
     new BalancerHeartbeats(
             balancer.router()::layout,

@@ -111,6 +111,8 @@ final class SimulatedNodeControl implements NodeAgent.Node, LockResolver.Node {
     }
     state = next;
     Router router = process.router();
+    // Update the router, including the feature level (the cluster-wide version that enables new
+    // formats) and whether moves (slot migrations) are allowed.
     router.learn(
         new Layout(
             World.CLUSTER,
@@ -126,6 +128,10 @@ final class SimulatedNodeControl implements NodeAgent.Node, LockResolver.Node {
     }
   }
 
+  /**
+   * Registers the node in the metadata group, with its incarnation (an id that changes when its
+   * data is lost).
+   */
   private void register() {
     NodeSpec self =
         controlPlane.node(host.id()).toBuilder().setIncarnation(runtime.incarnation()).build();

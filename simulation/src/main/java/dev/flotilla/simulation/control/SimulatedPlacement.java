@@ -85,8 +85,8 @@ public final class SimulatedPlacement {
   }
 
   /**
-   * Adds the check that latency between sites does not trigger failure handling. The run must have
-   * no faults.
+   * Adds the check that latency between sites (data centers) does not trigger failure handling. The
+   * run must have no faults.
    */
   public void addLatencyToleranceCheck() {
     LatencyToleranceChecker checker = new LatencyToleranceChecker(world);
@@ -107,6 +107,7 @@ public final class SimulatedPlacement {
           public void onPlan(Plan newest, ClusterState state) {
             plan = newest;
             plannedNanos = world.timeline().nowNanos();
+            // A waiting step is blocked by a safety limit, which waitsFor() describes.
             world.marks().hitIf(!newest.waiting().isEmpty(), CoverageMark.STEP_WAITED);
             world
                 .marks()
@@ -136,6 +137,7 @@ public final class SimulatedPlacement {
       unmet.add("the plan is not empty: " + plan);
     }
     for (Host host : world.hosts()) {
+      // The node's stored health record, which a healthy node must not have.
       HealthMark nodeHealth = state.health().get(host.id());
       if (!state.addresses().containsKey(host.id())) {
         if (host.isUp() && !state.nodes().containsKey(host.id())) {

@@ -29,6 +29,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Intercepts the requests that the control plane sends to the groups for a move (slot migration).
  * Triggers faults at a chosen step of a move, and randomly drops, delays and replays steps.
+ *
+ * <p>The metadata group records the start of a move (BEGIN) and its commit or abort (DECIDE). In
+ * between, pages of records are read from the source (EXPORT) and stored in the target (IMPORT).
  */
 public final class StepInterceptor {
   private static final long MAX_DELAY_NANOS = 600_000_000L;
@@ -111,6 +114,7 @@ public final class StepInterceptor {
       public CompletableFuture<ByteString> command(
           int group, ByteString command, long timeoutNanos) {
         MoveCommand step = Protobufs.parse(MoveCommand.parser(), command);
+        // A command without a move step concerns storage quotas.
         if (step.getStepCase() == MoveCommand.StepCase.STEP_NOT_SET) {
           return sendQuotaCommand(process, () -> calls.command(group, command, timeoutNanos));
         }

@@ -47,6 +47,7 @@ record BackupFaults(World world, StepInterceptor steps, SimulatedBackups backups
         nemesis.afterDuration(fault, backups.target()::repair);
       }
       case AGENT_KILLED -> backups.target().killAgentAfter(fault.amount());
+      // Kill all nodes but one of the group that acknowledges the next write.
       case MAJORITY_LOST ->
           backups
               .recovery()
@@ -66,6 +67,10 @@ record BackupFaults(World world, StepInterceptor steps, SimulatedBackups backups
     clock.shiftWallClock(Math.max(0, offsetMillis - clock.wallOffsetMillis()));
   }
 
+  /**
+   * Disconnects a leader from its followers only, so that other processes still reach the old
+   * leader.
+   */
   private void disconnectFollowers(Fault fault, int leader, Nemesis nemesis) {
     for (int follower : world.hostsOf(fault.group())) {
       if (follower != leader) {

@@ -66,6 +66,7 @@ public final class ControlFaults {
       Objects.requireNonNull(backups).inject(fault, host, nemesis);
       return;
     }
+    // The planner automatically places replicas and leaders.
     if (fault.kind().needsPlanner()) {
       new PlacementFaults(world, operator, nemesis).inject(fault, host);
       return;
@@ -78,6 +79,7 @@ public final class ControlFaults {
       case WEIGH_GROUP -> operator.changeGroupWeight(fault.amount());
       case DRAIN_NODE -> {
         operator.drainNode(host.id());
+        // Amount 1 means that the drain is cancelled when the fault ends.
         if (fault.amount() == 1) {
           nemesis.afterDuration(fault, operator::resumeNode);
         }
@@ -92,6 +94,7 @@ public final class ControlFaults {
                     .unlessStopped(() -> injectAtStep(fault, target, target.group(move), nemesis))
                     .run());
       }
+      // Fill the disks of the move's destination group after it stores a page of records.
       case FULL_TARGET ->
           steps.atNext(
               MoveStep.IMPORT,
@@ -100,10 +103,12 @@ public final class ControlFaults {
                 world.marks().hit(CoverageMark.TARGET_DISK_FULL);
                 injectOnAllReplicas(Kind.DISK_FULL, fault, move.getTarget(), nemesis);
               });
+      // Drop, delay or replay a percentage of the steps.
       case STEP_TROUBLE -> {
         steps.setFaultPercent(fault.amount());
         nemesis.afterDuration(fault, () -> steps.setFaultPercent(0));
       }
+      // The driver is the control loop that normally runs only on the metadata group's leader.
       case SECOND_DRIVER -> {
         controlPlane.startExtraDriver(host.id());
         nemesis.afterDuration(fault, controlPlane::stopExtraDrivers);
@@ -118,6 +123,7 @@ public final class ControlFaults {
   private void injectAtStep(Fault fault, StepTarget target, int group, Nemesis nemesis) {
     switch (fault.kind()) {
       case POWER_LOSS_AT_STEP -> {
+        // The trim step deletes the copy of the slots that is no longer needed.
         world.marks().hitIf(target.step() == MoveStep.TRIM, CoverageMark.POWER_LOST_IN_TRIM);
         injectOnAllReplicas(Kind.POWER_LOSS, fault, group, nemesis);
       }

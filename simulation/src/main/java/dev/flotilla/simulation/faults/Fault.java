@@ -203,8 +203,8 @@ public record Fault(Kind kind, int atMillis, int forMillis, int node, int group,
     /** The agent is killed after {@code amount} more writes to the backup storage. */
     AGENT_KILLED,
     /**
-     * All nodes but one are killed in the group that acknowledges the next write of the {@code
-     * WriteChain} client.
+     * All nodes but one are killed in the group that acknowledges the next write of {@code
+     * WriteChain}, the client whose sequential writes verify backups.
      */
     MAJORITY_LOST,
     /**

@@ -111,9 +111,7 @@ public record FaultPlanner(
     return faults;
   }
 
-  /**
-   * Generates the faults that are added to another profile's faults when clients send transactions.
-   */
+  /** Generates the additional faults for a run whose clients send transactions. */
   public List<Fault> generateForTransactions() {
     List<Fault> faults = new ArrayList<>();
     for (Kind kind : Kind.values()) {
@@ -157,6 +155,12 @@ public record FaultPlanner(
     return faults;
   }
 
+  /**
+   * Generates one fault. The amount is a parameter whose meaning depends on the kind; see {@link
+   * Kind}. In the kinds' names, a step is a request of a move (slot migration), and "trouble" means
+   * lost, delayed or duplicated messages. The driver is the control loop on the metadata group's
+   * leader, the agent is the backup process, and hasty resolvers abort transactions prematurely.
+   */
   private Fault generate(Kind kind) {
     int at = fromMillis + random.nextInt(toMillis - fromMillis);
     int group = pick(topology.groups().keySet());
@@ -164,7 +168,9 @@ public record FaultPlanner(
     int node = random.nextInt(3) == 0 ? 0 : 1 + random.nextInt(topology.nodes());
     int duration =
         switch (kind) {
+          // Isolates a leader together with a balancer that keeps writing.
           case STRAND -> MIN_ISOLATION_MILLIS + random.nextInt(3_500);
+          // Disconnects a leader from its followers only.
           case LEADER_DESERTED -> 500 + random.nextInt(1_000);
           case STEP_TROUBLE, SECOND_DRIVER, CLOCK_SKEW, TARGET_DOWN -> 500 + random.nextInt(5_000);
           case AGENT_CLOCK_WRONG, BACKUPS_DAMAGED -> 2_000 + random.nextInt(5_000);
@@ -176,6 +182,7 @@ public record FaultPlanner(
     int amount =
         switch (kind) {
           case POWER_LOSS, ONE_WAY, DRAIN_NODE, MAINTENANCE -> random.nextInt(2);
+          // The number of disk modifications until the power fails.
           case POWER_CUT_INSIDE -> 1 + random.nextInt(40);
           case PARTITION, BRIDGE -> random.nextInt(1 << topology.nodes() + topology.balancers());
           case STRAND -> random.nextInt(topology.balancers());
@@ -193,10 +200,13 @@ public record FaultPlanner(
           case PACKET_LOSS -> 3 + random.nextInt(10);
           case ALL_DISKS_SLOW -> 110 + random.nextInt(60);
           case LATE_REPORTS -> 100 + random.nextInt(2_000);
+          // The percentage of the disk that other programs use.
           case CROWDED_DISK -> 70 + random.nextInt(25);
           case REPLICA_LIMIT -> 1 + random.nextInt(4);
           case DEATH, ZONE_DEATH, JOIN, STUTTER, NO_BALANCER, STALLED_DRIVER -> 0;
+          // BALANCE_BYTES triggers rebalancing by data size. TARGET_DOWN fails the backup storage.
           case PLACEMENT_PAUSED, BALANCE_BYTES, TARGET_DOWN, MAJORITY_LOST, LEADER_DESERTED -> 0;
+          // The step at which a backup takes a consistent cut (one log position per group).
           case CUT_AT_STEP -> random.nextInt(MoveStep.values().length);
           case CLOCKS_AHEAD -> 1 + random.nextInt(2);
           case AGENT_CLOCK_WRONG -> random.nextBoolean() ? 30 : -30;
@@ -204,11 +214,14 @@ public record FaultPlanner(
           case COORDINATOR_DIES, COORDINATOR_STALLS -> random.nextInt(TxnStep.ORDINARY_ENCODINGS);
           case TXN_TROUBLE -> 2 + random.nextInt(30);
           case HASTY_RESOLVERS -> random.nextInt(300);
+          // These kinds delay the release of locks, and reduce free space below the reserved
+          // minimum.
           case RESOLVES_HELD_IN_MOVE, DISKS_IN_RESERVE -> 0;
           case SITE_LINK_CUT -> 1 + random.nextInt(topology.zones());
           case SITE_SLOW -> 20 + random.nextInt(400);
           case LONG_COOLDOWN, SITE_CUT, SITE_DEATH -> 0;
           case AGENT_KILLED -> 1 + random.nextInt(12);
+          // FULL_TARGET fills the disks of a move's destination group.
           case ADD_EMPTY_GROUP, FULL_TARGET, SECOND_DRIVER, SATURATED_SLOT -> 0;
           case BIT_ROT, MEMBERS, ADD_GROUP, REMOVE_GROUP, WEIGH_GROUP ->
               random.nextInt(Integer.MAX_VALUE);

@@ -33,6 +33,7 @@ record MemberChanges(World world) {
     List<Integer> voters = List.copyOf(membership.voters());
     List<Integer> nonMembers =
         world.hosts().stream().map(Host::id).filter(node -> !membership.contains(node)).toList();
+    // The fault's amount encodes the change (0 removes, 1 replaces, 2 adds) and selects the nodes.
     int kind = fault.amount() % 3;
     int selector = fault.amount() / 3;
     ChangeMembersRequest.Builder request =

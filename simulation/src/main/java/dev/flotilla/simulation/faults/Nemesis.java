@@ -12,7 +12,10 @@ import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Injects a simulation run's faults and ends each after its duration, like Jepsen's nemesis. */
+/**
+ * Injects a simulation run's faults and ends each after its duration, like Jepsen's nemesis. A
+ * fault's amount is a parameter whose meaning depends on its kind; see {@link Fault.Kind}.
+ */
 public final class Nemesis {
   private static final long NANOS_PER_MILLI = 1_000_000L;
 
@@ -111,6 +114,7 @@ public final class Nemesis {
         host.losePower(fault.amount() == 1);
         afterDuration(fault, host::start);
       }
+      // The power fails in the middle of the node's work, after a number of disk modifications.
       case POWER_CUT_INSIDE -> host.diskFaults().cutPowerAfter(fault.amount());
       case PAUSE -> host.pause(fault.forMillis() * NANOS_PER_MILLI);
       case ISOLATE -> isolate(fault, host, true, true);
@@ -255,6 +259,10 @@ public final class Nemesis {
     }
   }
 
+  /**
+   * Returns unordered links on which the jitter, the rates per million of lost, duplicated,
+   * replayed and slow messages, and the extra delay all grow with the severity.
+   */
   private static LinkConditions faultyLinks(int severity) {
     return new LinkConditions(
         100_000,

@@ -12,7 +12,8 @@ import java.util.function.IntConsumer;
 
 /**
  * Injects the simulated faults that exercise failure detection and the automatic placement of
- * replicas and leaders.
+ * replicas and leaders. Both run in the driver, the control loop on the metadata group's leader. A
+ * site is a data center, and a fault's amount is its kind-specific parameter.
  */
 record PlacementFaults(World world, Operator operator, Nemesis nemesis) {
   private static final long NANOS_PER_MILLI = 1_000_000L;
@@ -65,6 +66,7 @@ record PlacementFaults(World world, Operator operator, Nemesis nemesis) {
       case MAINTENANCE -> startMaintenance(fault, host);
       case PLACEMENT_PAUSED -> overrideSetting(fault, "paused", "true");
       case REPLICA_LIMIT -> overrideSetting(fault, "max-replicas", String.valueOf(fault.amount()));
+      // Make even a tiny difference in data size between groups trigger rebalancing.
       case BALANCE_BYTES -> overrideSetting(fault, "min-uneven-bytes", "1");
       case LONG_COOLDOWN -> overrideSetting(fault, "cooldown", "10m");
       case SITE_CUT, SITE_LINK_CUT, SITE_SLOW, SITE_DEATH ->

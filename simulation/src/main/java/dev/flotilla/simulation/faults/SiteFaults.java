@@ -9,7 +9,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.IntPredicate;
 
-/** Injects the simulated faults that partition, slow down or destroy a whole site (data center). */
+/**
+ * Injects the simulated faults that partition, slow down or destroy a whole site (data center). A
+ * fault's amount is the other site of a cut link, or the added round-trip time in milliseconds.
+ */
 record SiteFaults(World world, Operator operator, Nemesis nemesis) {
   void inject(Fault fault, int site) {
     switch (fault.kind()) {

@@ -20,7 +20,8 @@ import java.util.function.Consumer;
  *
  * <p>A Begin step creates the leased primary lock, which decides the outcome, in the primary slot
  * ("anchor" on the wire). A rollback of that lock can arrive at any time, from a lock resolver that
- * has aborted an earlier copy of the Begin.
+ * has aborted an earlier copy of the Begin. A rollback is sent as a Resolve, the request that
+ * releases locks.
  */
 record StaleSteps(World world, Consumer<Request> deliver) {
   /** How long the caller must delay a Commit so that the injected steps arrive first. */

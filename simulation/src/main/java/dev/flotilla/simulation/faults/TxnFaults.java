@@ -24,7 +24,7 @@ import java.util.function.Consumer;
  * Injects faults into the steps (requests) of two-phase commit, between a router and its
  * connections. As on a real connection, a step arrives late or twice only if its sender saw an
  * unknown outcome. Large transactions, which use two-phase locking over many steps, additionally
- * get {@link StaleSteps}.
+ * get sequences of stale requests from {@link StaleSteps}.
  */
 public final class TxnFaults implements RequestFilter {
   /**
@@ -76,10 +76,13 @@ public final class TxnFaults implements RequestFilter {
         faultPercent += fault.amount();
         nemesis.afterDuration(fault, () -> faultPercent -= fault.amount());
       }
+      // Extra lock resolvers abort transactions after only the given number of milliseconds.
       case HASTY_RESOLVERS -> {
         controlPlane.startAggressiveResolvers(fault.amount());
         nemesis.afterDuration(fault, controlPlane::stopAggressiveResolvers);
       }
+      // Delay every Resolve (the step that releases locks), starting just before the next move
+      // (slot migration) freezes its slots, which blocks access to them.
       case RESOLVES_HELD_IN_MOVE ->
           controlPlane
               .stepInterceptor()
@@ -242,6 +245,10 @@ public final class TxnFaults implements RequestFilter {
     return Math.round(StrictMath.pow(MAX_DELAY_MILLIS, StrictMath.pow(random.nextDouble(), 2)));
   }
 
+  /**
+   * Checks that cleanup steps may use the disk's reserve, the minimum free space that ordinary
+   * writes must leave.
+   */
   private void checkDiskReserve(TxnStep step, int node, Reply reply) {
     if (!step.isCleanup()) {
       return;

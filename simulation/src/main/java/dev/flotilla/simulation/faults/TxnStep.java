@@ -44,6 +44,7 @@ public enum TxnStep {
    */
   public static final int ORDINARY_ENCODINGS = 2 * ORDINARY.size();
 
+  /** The coverage mark to record when a process is killed at this step. */
   final CoverageMark crashMark;
 
   TxnStep(CoverageMark crashMark) {
@@ -70,6 +71,7 @@ public enum TxnStep {
    * part of a transaction.
    */
   static @Nullable TxnStep of(RequestOrBuilder request) {
+    // A roll call is a balancer's ReadIndex-style quorum check for cached reads.
     if (request.getConsistency() == ReadConsistency.READ_CONSISTENCY_ROLL_CALL) {
       return null;
     }

@@ -20,9 +20,9 @@ final class BurstClients {
   private static final int CLIENTS = 40;
 
   /**
-   * The number of bursts before the clients switch balancers. The next balancer has stale cached
-   * records, which fail validation and temporarily disable transaction sharing, so switches must be
-   * rare.
+   * The number of bursts before the clients switch balancers. A balancer runs writes optimistically
+   * on its cached records, and the next balancer's are stale. The resulting conflicts temporarily
+   * disable transaction sharing, so switches must be rare.
    */
   private static final int BURSTS_PER_BALANCER = 40;
 

@@ -28,8 +28,9 @@ final class CounterSessions {
   private static final int MAX_PAUSE_MILLIS = 60;
 
   /**
-   * A script that only reads. Because a script could write, the balancer runs it speculatively on
-   * an unconfirmed cached record.
+   * A script that only reads; {@code ^} stands for a space within an argument. Because a script
+   * could write, the balancer runs it speculatively on a cached value that may be stale. The reply
+   * must still be up to date.
    */
   private static final String GET_SCRIPT = "EVAL return^redis.call('GET',KEYS[1]) 1 ";
 
@@ -183,6 +184,7 @@ final class CounterSessions {
           });
     }
 
+    /** Increments (raises) a counter under WATCH, with a GET followed by a SET in a MULTI. */
     private void incrementWatched(Counter counter) {
       Runnable increment =
           () -> {

@@ -88,6 +88,7 @@ record FaultInjectingRouter(
     return router.executeStep(step, maybeShortenTimeout(options));
   }
 
+  /** Returns the router's slot table and group members. */
   @Override
   public Layout layout() {
     return router.layout();

@@ -118,6 +118,7 @@ final class FieldExpiryClients {
             .mapToObj(i -> new Field(hash.key + "/" + (hash.fields.size() + i), deadline))
             .toList();
     hash.fields.addAll(added);
+    // The value "~" is sent with padding, so that a few fields fill a B+tree page.
     String pairs =
         added.stream().map(field -> " " + field.name + " ~").collect(Collectors.joining());
     send(
@@ -244,6 +245,8 @@ final class FieldExpiryClients {
         Get.newBuilder()
             .setKey(RedisKeys.of(0, ByteString.copyFromUtf8(key)))
             .setMaxValueBytes(FieldExpiry.ROOT_LIMIT_BYTES);
+    // knowsTypes lets the Get return a collection's root record. queryOwn runs it as a
+    // node-internal query.
     Query query = Query.newBuilder().setGet(get).setKnowsTypes(true).build();
     QueryResult found =
         Protobufs.parse(QueryResult.parser(), leader.queryOwn(query.toByteArray(), 0));

@@ -165,7 +165,10 @@ final class LargeJobClients {
         });
   }
 
-  /** An experiment in which a large job removes a key's TTL at about the time the key expires. */
+  /**
+   * An experiment in which a large job removes a key's TTL at about the time the key expires. The
+   * key may then become due under an intent (the job's lock and pending write).
+   */
   private final class PersistRace {
     private final String prefix;
     private final String key;

@@ -221,6 +221,7 @@ final class ListeningSessions {
       if (!push.getFirst().equals("invalidate")) {
         itemNumbers.forEach(number -> receive(push.get(1), items.get(number)));
       } else if (push.getLast().equals("null")) {
+        // An invalidation without keys drops all of the client's cached copies.
         world.marks().hit(CoverageMark.REDIS_COPIES_FORGOTTEN);
         cachedAsAbsent.clear();
       } else {

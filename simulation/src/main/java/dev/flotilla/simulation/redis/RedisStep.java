@@ -29,7 +29,8 @@ record RedisStep(
 
   /**
    * Returns whether this step must take effect after an earlier step of its pipeline. Only a plain
-   * read may overtake, and neither another plain read nor a write of its keys.
+   * read may overtake an earlier step, and only if that step is neither a plain read nor a write of
+   * the same keys.
    */
   boolean mustFollow(RedisStep earlier) {
     return kind != Kind.PLAIN_READ

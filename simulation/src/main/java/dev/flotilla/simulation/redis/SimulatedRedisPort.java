@@ -105,6 +105,7 @@ final class SimulatedRedisPort {
     this.loops = new SimulatedLoops(world, process, random.split());
     Router router = process.router();
     TaskLoop loop = new TaskLoop(process, process.environment());
+    // The watches read each group's change feed through the router.
     KeyWatches watches =
         new KeyWatches(
             router,
@@ -120,6 +121,7 @@ final class SimulatedRedisPort {
             new SingleThreadWorkers(task -> process.after(random.nextInt(MAX_SCRIPT_NANOS), task)),
             watches::watch,
             () -> RedisRelease.V7_4);
+    // The read cache, which is validated by roll calls (ReadIndex-style quorum checks).
     RollCalls cache = process.openCache();
     this.engine =
         new RedisEngine(
@@ -136,6 +138,8 @@ final class SimulatedRedisPort {
             jobMode == JobMode.ORDINARY || jobMode == JobMode.ORDINARY_WITHOUT_FAULTS
                 ? LargeJobOptions.forHeap(384 << 20)
                 : new LargeJobOptions(
+                    // The memory limit, the records above which a job is large, and the records per
+                    // step.
                     192 << 20, random.nextInt(2, LargeJobClients.KEYS), random.nextInt(1, 4)),
             new EngineObserver());
     for (SimulatedLoops.Loop each : loops.all) {
@@ -434,6 +438,7 @@ final class SimulatedRedisPort {
       world.marks().hit(CoverageMark.REDIS_CONFLICT);
     }
 
+    /** Records that a batch of commands waited for another batch's claim (reservation) of a key. */
     @Override
     public void batchYielded() {
       world.marks().hit(CoverageMark.REDIS_YIELDED_TO_CLAIM);

@@ -136,6 +136,8 @@ final class StoredTrees implements KeyView {
     for (int number = 1; number <= MAX_PART_NUMBER; number++) {
       op.addParts(number);
     }
+    // The protobuf Part is a transaction's operations in one group, not a sub-record. A loose
+    // snapshot reads in a single round, and queryOwn runs it as a node-internal query.
     Part.Builder part = Part.newBuilder().addOps(Command.newBuilder().setRead(op));
     Query query =
         Query.newBuilder().setSnapshot(Snapshot.newBuilder().setPart(part).setLoose(true)).build();

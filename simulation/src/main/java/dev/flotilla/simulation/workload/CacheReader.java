@@ -25,7 +25,7 @@ final class CacheReader extends SequentialClient {
   private static final int MAX_KEYS = 3;
   private static final long MAX_STALENESS_NANOS = 100_000_000;
 
-  /** The round-trip time from which the round trip is added to the staleness bound. */
+  /** A round-trip time of at least this length is added to the staleness bound. */
   private static final long LONG_ROUND_TRIP_NANOS = 25_000_000;
 
   private final KeyHistory history;

@@ -82,7 +82,6 @@ final class GroupWatcher {
     this.longPolls = random.nextBoolean();
   }
 
-  /** Returns the next revision to read. */
   long position() {
     return position;
   }

@@ -64,6 +64,7 @@ final class KeyWatchClient implements KeyWatch.Listener {
         world.balancers().get(random.nextInt(world.balancers().size())).process();
     Router router = process.router();
     TaskLoop loop = new TaskLoop(process, process.environment());
+    // The watches read each group's change feed through the router.
     KeyWatches watches =
         new KeyWatches(
             router,
@@ -140,6 +141,7 @@ final class KeyWatchClient implements KeyWatch.Listener {
           "{%s} is not change %d of %d"
               .formatted(Protobufs.oneLine(event), expectedIndex + 1, changes.size()));
     }
+    // Record whether the watch has followed a key whose slot migrated to another group.
     world
         .marks()
         .hitIf(
@@ -177,7 +179,10 @@ final class KeyWatchClient implements KeyWatch.Listener {
     reached(next);
   }
 
-  /** Returns the number of changes up to and including the last one before the position. */
+  /**
+   * Returns the number of changes up to and including the last one before the position. A position
+   * holds the next log index of each group.
+   */
   private static int countBefore(List<Change> changes, WatchPosition position) {
     int count = changes.size();
     while (count > 0

@@ -38,7 +38,7 @@ public final class KvWorkload extends Workload {
 
   /**
    * The parameters of clients that barely pause, so that they hit the short windows in which a
-   * cache could be wrong.
+   * balancer's read cache could be wrong.
    */
   static final WorkloadPlan FAST_CLIENT_PLAN =
       new WorkloadPlan(1, 2_000, 1, 10, 100, 0, 0, 0, 0, 1);
@@ -100,6 +100,8 @@ public final class KvWorkload extends Workload {
         // Any revision may be reported as compacted, because a replica loses its change history on
         // restart.
         _ -> true,
+        // The coverage marks for a long poll that returned, and for changes that a replica no
+        // longer had.
         CoverageMark.CHANGES_AWAITED,
         CoverageMark.CHANGES_FORGOTTEN);
   }

@@ -58,6 +58,8 @@ final class LateStepClient extends SequentialClient {
     int slot = Slots.of(Operations.bytes(key));
     long ballot = checker.highestAbortedBallot(slot);
     if (ballot > 0) {
+      // KEEP_NOTHING marks a read-only transaction, and the Part holds its operations in the
+      // primary slot's group. Naming a lock makes the Commit subject to the fence.
       Commit.Builder commit =
           Commit.newBuilder()
               .setAttempt(Attempt.newBuilder().setBallot(ballot).setAnchorSlot(slot))
@@ -70,6 +72,7 @@ final class LateStepClient extends SequentialClient {
 
   private void send(int primarySlot, Command.Builder step) {
     Balancer balancer = world.balancers().getLast();
+    // The layout is the router's view of the slot table and group members.
     int group = balancer.router().layout().slots().groupOf(primarySlot);
     Host leader = world.leader(group);
     if (leader != null) {

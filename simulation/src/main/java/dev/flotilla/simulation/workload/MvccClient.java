@@ -67,6 +67,7 @@ final class MvccClient extends SequentialClient {
       return;
     }
     seq++;
+    // The client id and sequence number deduplicate retries. All lower numbers are acknowledged.
     Command command =
         generator.command(watermark.revision).toBuilder()
             .setClientIdLow(id)

@@ -69,6 +69,7 @@ public final class MvccWorkload extends Workload {
         (from, next) -> model.events(from, next, key, rangeEnd),
         UnaryOperator.identity(),
         revision -> revision < model.compacted(),
+        // The coverage mark for a long poll that returned.
         CoverageMark.NEWS_AWAITED,
         CoverageMark.WATCH_OUTRUN_BY_COMPACTION);
   }

@@ -196,6 +196,7 @@ final class Operations {
               KvAnswer.DueKeys _,
               KvAnswer.Failed _ ->
               0;
+          // Only transactions get these responses.
           case KvAnswer.Committed _, KvAnswer.OpFailed _, KvAnswer.KeyReserved _ -> 0;
         };
     if (revision > 0) {

@@ -157,6 +157,7 @@ final class QuotaClient extends SequentialClient {
       StateMachine owner =
           Objects.requireNonNull(leaders.get(state.slots().groupOf(Slots.of(key))));
       byte[] get = Query.newBuilder().setGet(Get.newBuilder().setKey(key)).build().toByteArray();
+      // queryOwn runs a privileged, node-internal query.
       Status found = Protobufs.parse(QueryResult.parser(), owner.queryOwn(get, 0)).getStatus();
       if (found != (applied ? Status.STATUS_OK : Status.STATUS_NOT_FOUND)) {
         throw new Violation(

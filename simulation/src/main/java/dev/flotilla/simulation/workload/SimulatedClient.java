@@ -174,7 +174,9 @@ final class SimulatedClient extends SequentialClient {
       case KvAnswer.Written written ->
           marks.hitIf(call.operation().isConditional(), CoverageMark.COMPARE_SUCCEEDED);
       case KvAnswer.OutOfBounds refused -> marks.hit(CoverageMark.COUNTER_OUT_OF_BOUNDS);
+      // A delete or a TTL update returned the key's value.
       case KvAnswer.Returned returned -> marks.hit(CoverageMark.VALUE_TAKEN);
+      // Failures, and the responses to listings and transactions, have no coverage mark here.
       case KvAnswer.Keys _,
           KvAnswer.Sums _,
           KvAnswer.KeyCounts _,

@@ -71,6 +71,7 @@ final class TxnCaller {
     Call call = new Call(request, identity, done);
     call.send();
     if (identity != null && random.nextInt(DUPLICATE_ONE_IN) == 0) {
+      // Send the same sequence number through a second router concurrently.
       world.marks().hit(CoverageMark.NUMBER_AT_TWO_ROUTERS);
       call.send();
     }

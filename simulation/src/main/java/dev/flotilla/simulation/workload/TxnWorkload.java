@@ -16,7 +16,8 @@ import java.util.stream.Stream;
 
 /**
  * The simulated clients that send transactions. Each run uses a different random mix of list
- * appends, bank transfers, token moves and random operations.
+ * appends, bank transfers, moves of a token between two keys, and random operations. Auxiliary
+ * clients send late two-phase commit requests and non-transactional reads.
  */
 public final class TxnWorkload {
   private static final int EXTRA_CLIENTS = 3;

@@ -82,7 +82,7 @@ public final class Balancer {
     restart(true);
   }
 
-  /** Returns whether the balancer was started with the same hash ring as the nodes. */
+  /** Returns whether the balancer was started with the same slot table as the nodes. */
   public boolean hasCorrectRing() {
     return correctRing;
   }
@@ -134,6 +134,7 @@ public final class Balancer {
     if (!world.topology().hasMeta()) {
       pollMembers(started);
     } else if (correctRing) {
+      // Keep the router's layout up to date from the metadata group.
       var _ = MetaLayout.follow(started.router(), started.environment());
     }
     return started;

@@ -141,8 +141,8 @@ final class BalancerLink implements NodeChannel {
     RequestBatch batch = Protobufs.parse(RequestBatch.parser(), bytes);
     Request request = batch.getRequests(0);
     ReplyChannel channel = new ReplyChannel(host, connectionId, request);
-    // A node calls the metadata group as an ordinary client, and the other groups through the
-    // internal Control service.
+    // The sender may be a node's router. A node calls the metadata group as an ordinary client, and
+    // the other groups with privileged internal requests (submitOwn).
     if (Topology.isNode(balancer) && request.getGroup() != Topology.META) {
       host.runtime().submitOwn(channel, batch);
     } else {

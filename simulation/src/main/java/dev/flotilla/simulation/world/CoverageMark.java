@@ -52,6 +52,7 @@ public enum CoverageMark {
   /** A node with lost or corrupt data rejoined its groups. */
   DAMAGED_REPLICA_WHOLE_AGAIN,
   DAMAGE_REFUSED_AT_START,
+  /** A replica got a new incarnation, the random id that changes when its data is lost. */
   REPLICA_TOOK_ANOTHER_IDENTITY,
   // Membership changes
   MEMBERS_CHANGED,
@@ -128,6 +129,7 @@ public enum CoverageMark {
   /** The target could not seal its copy until its clock had reached the source's. */
   SEAL_WAITED_FOR_TIME,
 
+  /** A slot migrated while clients flooded it with writes. */
   SATURATED_SLOT_MOVED,
   SLOT_MOVED_BACK,
   STEP_DROPPED,
@@ -144,6 +146,7 @@ public enum CoverageMark {
   RETRY_ANSWERED_BY_NEW_OWNER,
   UNSERVED_SLOT_READ,
   LIST_ACROSS_MOVE,
+  /** A watch received consecutive changes of a key from different groups. */
   WATCH_FOLLOWED_KEY,
   WATCH_RESUMED,
   WATCH_MISSED_CHANGES,
@@ -160,6 +163,7 @@ public enum CoverageMark {
   DEGRADED_FOR_ITS_DISK,
   DEGRADED_FOR_PAUSES,
   DEGRADED_FOR_PACKET_LOSS,
+  /** A node was marked degraded because no balancer reached it. */
   DEGRADED_WITHOUT_BALANCERS,
   LEADER_EVACUATED,
   VOTER_REPAIRED,
@@ -171,6 +175,7 @@ public enum CoverageMark {
   /** The planner changed a group's share of the slots. */
   SHARE_CHANGED,
   REPLICA_MOVE_GIVEN_UP,
+  /** A safety limit blocked a step of the planner. */
   STEP_WAITED,
   /** The nodes' final replica and leader counts differed by at most one. */
   ENDED_WITHIN_ONE_OF_EVEN,
@@ -188,6 +193,7 @@ public enum CoverageMark {
   /** The end of the archived logs was restored. */
   END_RESTORED,
   RESTORED_INTO_OTHER_GROUPS,
+  /** A backup reused a stored object of an earlier backup. */
   OBJECT_SHARED,
   BACKUP_PRUNED,
   BACKUP_DAMAGED,
@@ -210,10 +216,12 @@ public enum CoverageMark {
   TXN_DECIDED,
   FAILURE_OF_PREPARE_STORED,
   COMMIT_ANSWERED_FROM_SESSION,
+  /** A retried transaction got the stored response of an earlier attempt. */
   ANSWER_OF_ANOTHER_ATTEMPT,
   /** A request with one sequence number was sent through two routers concurrently. */
   NUMBER_AT_TWO_ROUTERS,
   TXN_OUTCOME_UNKNOWN,
+  /** A read-only transaction acquired locks. */
   SNAPSHOT_TOOK_LOCKS,
   TXN_MET_LOCK,
   WRITE_MET_LOCK,
@@ -278,6 +286,7 @@ public enum CoverageMark {
   EDITED_PAGES_STAGED,
   STAGED_PAGES_DROPPED,
   RESOLVE_LEFT_INTENTS,
+  /** An Abort was rejected because the transaction's lease was still valid. */
   ABORT_MET_LEASE,
   LEASE_RAN_OUT,
   LATE_STEP_CREATED_HEADER,
@@ -308,10 +317,13 @@ public enum CoverageMark {
   ROLL_CALL_INSIDE_A_PASS,
   ROLL_CALL_AT_DEPOSED_LEADER,
   ROLL_CALL_OF_JOINT_VOTERS,
+  /** A voter's node replied with a different incarnation than the leader had reported. */
   ROLL_CALL_MET_ANOTHER_REPLICA,
+  /** The invalidation log no longer reached back to a balancer's cursor. */
   CURSOR_OVERRUN,
   /** The leader restarted its invalidation log within one term. */
   JOURNAL_BEGUN_ANEW,
+  /** A reply omitted a key's value, because the key was locked or its slot was not served. */
   KEY_LEFT_OUT_OF_ROLL_CALL,
   EXPIRED_KEY_CACHED_AS_ABSENT,
   MOVED_KEY_CACHED,
@@ -325,6 +337,7 @@ public enum CoverageMark {
 
   // Sites (data centers). A site is away while it is partitioned or destroyed. "Judged" means that
   // the preconditions of a placement check were met.
+  /** The planner started a leadership transfer to a more preferred site. */
   LEADER_PREFERRED,
   SITE_CUT_OFF,
   LINK_BETWEEN_SITES_CUT,
@@ -335,6 +348,7 @@ public enum CoverageMark {
   EVACUATION_JUDGED,
   /** A leadership was transferred to a node that had been unreachable. */
   PREFERRED_AFTER_RETURN,
+  /** A step of the planner was blocked because it would give one site a majority. */
   STEP_WAITED_FOR_A_SITE;
 
   /** Returns whether hitting this mark requires an MVCC group. */

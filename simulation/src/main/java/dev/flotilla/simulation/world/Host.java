@@ -62,7 +62,10 @@ public final class Host {
   private final HostDiskFaults diskFaults = new HostDiskFaults(this);
   private final HostHealthFaults healthFaults = new HostHealthFaults();
 
-  /** The balancers' quorum checks for cached reads that wait to be delivered during a pass. */
+  /**
+   * The roll calls (the balancers' quorum checks for cached reads) that wait to be delivered during
+   * a pass.
+   */
   final DelayedRollCalls rollCalls;
 
   private final HostClock clock;
@@ -171,7 +174,10 @@ public final class Host {
     return replicas;
   }
 
-  /** Creates a router that lives as long as the running process. */
+  /**
+   * Creates a router that lives as long as the running process, from a layout (slot table and group
+   * members).
+   */
   public RouterProcess openRouter(Layout layout) {
     router =
         new RouterProcess(

@@ -30,7 +30,13 @@ public final class HostReplicas {
    */
   public static final int MAX_META_COMMAND_BYTES = 64 << 10;
 
-  /** The bootstrap parameters of a replica that has no data yet; see {@link ReplicaSpec}. */
+  /**
+   * The bootstrap parameters of a replica that has no data yet.
+   *
+   * @param initialMembers the group's first members (its founders), or empty if the replica joins
+   *     an existing group
+   * @param isNew whether the replica may bootstrap the group
+   */
   private record Bootstrap(Membership initialMembers, boolean isNew) {}
 
   private final World world;
@@ -108,6 +114,10 @@ public final class HostReplicas {
     return host.runtime().openReplica(spec(group));
   }
 
+  /**
+   * Deletes the replica with the given incarnation, the id that distinguishes a node's successive
+   * replicas of a group.
+   */
   public CompletableFuture<?> delete(ReplicaPlan.Delete replica) {
     int group = replica.group();
     deleting.add(group);

@@ -19,7 +19,9 @@ import java.util.function.Predicate;
 /**
  * Records the roll calls that one simulated process has sent and the replies that it has received,
  * to check that every cached read was confirmed. A roll call is the balancer's ReadIndex-style
- * quorum check. The leader's reply includes a page of its invalidation log ("journal" on the wire).
+ * quorum check. The leader's reply includes a {@link Leadership} (its voters and a random number
+ * that identifies its term), and a page of its log of changed keys ("journal" on the wire), which
+ * the cache must invalidate.
  */
 public final class RollCallLog {
   /**
@@ -78,17 +80,24 @@ public final class RollCallLog {
     marks.hitIf(
         reply.getLeadership().getOutgoingVotersCount() > 0, CoverageMark.ROLL_CALL_OF_JOINT_VOTERS);
     JournalPage page = Protobufs.parse(JournalPage.parser(), reply.getResult());
+    // If the page does not continue from the request's cursor, the log has either dropped that
+    // position or been restarted.
     if (!page.getContinues() && known.getNumber() == reply.getLeadership().getNumber()) {
       boolean isSameLog =
           page.getJournal() == Protobufs.parse(ReadJournal.parser(), request).getJournal();
       marks.hit(isSameLog ? CoverageMark.CURSOR_OVERRUN : CoverageMark.JOURNAL_BEGUN_ANEW);
     }
+    // A key is unavailable if it is locked, or if the group does not serve its slot.
     marks.hitIf(
         page.getRecordsList().stream()
             .anyMatch(it -> it.getState() == JournalRecord.State.STATE_UNAVAILABLE),
         CoverageMark.KEY_LEFT_OUT_OF_ROLL_CALL);
   }
 
+  /**
+   * Returns whether the reply has the voter's incarnation, a random id that changes when a replica
+   * loses its data.
+   */
   private static boolean isReplicaOf(Voter voter, Reply reply) {
     return voter.getIncarnation() == reply.getIncarnation();
   }

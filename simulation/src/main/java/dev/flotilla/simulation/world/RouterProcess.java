@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * The production router of one simulated process (a balancer or a node), with the process's
  * simulated connections and timers. No callback runs while the process is suspended or after it has
  * ended. The process may have read caches, which are validated by roll calls (ReadIndex-style
- * quorum checks).
+ * quorum checks). The router starts from a layout (slot table and group members).
  */
 public final class RouterProcess implements Executor {
   /** The interval at which a task polls a suspended process, because a suspension may end early. */
@@ -46,6 +46,7 @@ public final class RouterProcess implements Executor {
 
     @Override
     public void onFallback(int keys) {
+      // The cache could not serve the read, and left it to the leader.
       world.marks().hit(CoverageMark.CACHE_PASSED_READ_ON);
     }
 
@@ -56,6 +57,7 @@ public final class RouterProcess implements Executor {
 
     @Override
     public void onSpeculativeRead() {
+      // A guess is a speculative read: a write ran on a cached record that may be stale.
       world.marks().hit(CoverageMark.GUESS_TAKEN);
     }
 
@@ -66,8 +68,9 @@ public final class RouterProcess implements Executor {
   }
 
   /**
-   * Reports an inflated round-trip time to a cache, so that the cache overlaps its roll calls as it
-   * does for distant nodes. The reported time is too short to change the staleness bound.
+   * Reports an inflated round-trip time to a cache, so that the cache keeps several roll calls in
+   * flight, as it does for nodes in another data center. The reported time is too short to extend
+   * the age limit of stale reads.
    */
   private record InflatedLatency(NodeConnections delegate) implements NodeConnections {
     @Override

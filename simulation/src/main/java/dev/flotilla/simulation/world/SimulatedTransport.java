@@ -17,7 +17,10 @@ import org.jspecify.annotations.Nullable;
 final class SimulatedTransport implements Transport {
   private final World world;
   private final Host host;
+
+  /** The host's start count when this process started, which identifies the process. */
   private final int startNumber;
+
   private @Nullable Receiver receiver;
 
   SimulatedTransport(World world, Host host, int startNumber) {
@@ -50,6 +53,7 @@ final class SimulatedTransport implements Transport {
     sendBatch(toNode, batch, route(toNode, StreamKind.RAFT, batch));
   }
 
+  /** Sends a pulse: heartbeats that use a separate connection to a distant peer. */
   @Override
   public void sendPulse(int toNode, MessageBatch batch) {
     sendBatch(
@@ -72,6 +76,8 @@ final class SimulatedTransport implements Transport {
           world.observer().onReceive(world.host(toNode), arrived);
           target.onMessages(host.id(), arrived);
         });
+    // Deliver the delayed roll calls (the balancers' quorum checks for cached reads) in the middle
+    // of the node's work.
     host.rollCalls.release();
   }
 

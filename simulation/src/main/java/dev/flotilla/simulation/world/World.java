@@ -222,6 +222,8 @@ public final class World {
     for (Balancer balancer : balancers) {
       balancer.onStart(process -> {
         if (!topology().hasMeta()) {
+          // Without a metadata group, set the feature level (the cluster-wide version that enables
+          // new formats) directly.
           process.router().learnLevel(Levels.NEWEST);
         }
         process.openCache();

@@ -51,6 +51,8 @@ final class SlotPages {
     }
     KvAnswer answer = pending.page().join();
     if (answer instanceof KvAnswer.Keys page) {
+      // The cursor has two bytes that count the completed slots, followed by the key at which the
+      // next slot resumes.
       ByteString next = Objects.requireNonNull(page.next());
       List<Integer> remainingSlots =
           pending

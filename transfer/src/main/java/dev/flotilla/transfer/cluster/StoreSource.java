@@ -189,6 +189,8 @@ public final class StoreSource implements KeySource {
         reportUnreadable(name, e);
         throw new AbandonedValueException();
       }
+      // A list has shifted if it changed between two chunks, so that elements may be missing or
+      // repeated.
       boolean isStale =
           mode == Mode.FOR_REDIS
               ? reader.hasChanged()
@@ -204,6 +206,7 @@ public final class StoreSource implements KeySource {
     if (reader.hasChanged()) {
       reportChange(OneLine.ofBytes(name.toByteArray()), reader);
     }
+    // Only a stream has a header (its last id and counters), and can exist without elements.
     if (count == 0 && !reader.type().hasHeader()) {
       throw new AbandonedValueException(); // the key was deleted concurrently
     }

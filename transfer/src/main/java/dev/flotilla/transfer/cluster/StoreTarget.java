@@ -96,8 +96,8 @@ public final class StoreTarget implements KeyTarget {
   }
 
   /**
-   * Reads a collection into the encoder. Below feature level 7, a hash loses its fields' expiry
-   * times, and the loss is reported.
+   * Reads a collection into the encoder. Below the feature level of release 0.6, a hash loses its
+   * fields' expiry times, and the loss is reported.
    */
   private @Nullable CollectionHeader read(SourceKey key, ValueEncoder value) {
     if (featureLevel >= Levels.V0_6 || key.type() != KeyType.HASH) {

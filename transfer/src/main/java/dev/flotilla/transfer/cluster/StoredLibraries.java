@@ -14,8 +14,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Reads and writes the Redis function libraries that a cluster stores. Failures are thrown as
- * {@link DumpException}.
+ * Reads and writes the Redis function libraries that a cluster stores under one internal key.
+ * {@link RemoteSteps} runs each operation atomically on a client-side view of that key. Failures
+ * are thrown as {@link DumpException}.
  */
 public final class StoredLibraries {
   public static final ByteString KEY = RedisKeys.ROOT.concat(RedisKeys.FUNCTIONS);

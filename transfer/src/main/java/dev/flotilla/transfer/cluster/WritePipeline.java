@@ -48,6 +48,10 @@ final class WritePipeline {
       this.command = Command.newBuilder().setPut(put).build();
     }
 
+    /**
+     * Returns whether the put also writes B+tree pages of a Redis collection ("edits" on the wire),
+     * which requires a transaction.
+     */
     boolean hasCollectionPages() {
       return command.getPut().getEditsCount() > 0;
     }

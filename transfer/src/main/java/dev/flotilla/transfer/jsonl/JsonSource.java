@@ -131,7 +131,8 @@ public final class JsonSource implements KeySource {
   }
 
   /**
-   * Reads the remaining lines of the current collection, and returns the header from its last line.
+   * Reads the remaining lines of the current collection, and returns the header (a stream's last id
+   * and counters) from its last line.
    */
   private @Nullable CollectionHeader readRemainingLines(
       @Nullable CollectionHeader firstHeader, Consumer<Element> elements) {

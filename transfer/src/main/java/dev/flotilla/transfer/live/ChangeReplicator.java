@@ -35,7 +35,10 @@ final class ChangeReplicator implements AutoCloseable {
   private final TargetChanges targetChanges;
   private final boolean prunes;
   private final MigrationHost host;
+
+  /** Receives each omission: a key that could not be copied exactly, with the reason. */
   private final BiConsumer<DatabaseKey, String> omissionListener;
+
   private final Set<DatabaseKey> streamsWithGroups = new LinkedHashSet<>();
   private final Set<Integer> usedDatabases = new HashSet<>();
   private List<Integer> sourceDatabases = List.of();
@@ -125,8 +128,9 @@ final class ChangeReplicator implements AutoCloseable {
   }
 
   /**
-   * Stops client tracking on the target. Writes to an unverified shard bypass the Redis connection,
-   * so tracking would attribute them to another client.
+   * Stops CLIENT TRACKING on the target, which detects other clients' writes, and drops the cached
+   * hashes of the target's lists. An unverified shard may be written with the native protocol,
+   * which tracking would attribute to another client.
    */
   private void stopTracking() {
     targetChanges.close();
@@ -235,6 +239,11 @@ final class ChangeReplicator implements AutoCloseable {
     state = State.UNVERIFIED;
   }
 
+  /**
+   * Copies the dirty keys again.
+   *
+   * @param includesDeferred whether to include large keys whose next copy is not due yet
+   */
   void repair(boolean includesDeferred) throws InterruptedException {
     dirty.repair(
         findings,

@@ -12,6 +12,8 @@ import java.util.function.ToLongFunction;
  * @param states the final state of each shard's source
  * @param keys the number of keys that the result covers
  * @param keysAfterStop the number of those keys that were read during the cutover
+ * @param repaired the number of keys that differed and were copied again
+ * @param deleted the number of keys deleted from the target because the source lacks them
  * @param isStillWritten whether a client wrote to the source during the cutover
  */
 record CutoverOutcome(

@@ -108,7 +108,10 @@ public final class DirectReads {
     }
   }
 
-  /** Aborts the read of a collection that does not fit in its root record. */
+  /**
+   * Aborts the read of a collection whose B+tree has further pages besides the root, which is
+   * stored in the key's record.
+   */
   private static KvAnswer refusePages(KvRequest request) {
     throw new AbandonedValueException();
   }

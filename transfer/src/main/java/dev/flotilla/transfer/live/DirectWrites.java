@@ -30,7 +30,10 @@ public final class DirectWrites {
     this.targets = targets;
   }
 
-  /** Writes the keys, and returns those that are not known to have been written. */
+  /**
+   * Writes the keys, and returns those that are not known to have been written. A key without a
+   * type is absent from the source or unreadable, and is always returned.
+   */
   List<RespKey> write(int database, List<RespKey> keys, int maxValueBytes)
       throws InterruptedException {
     if (keys.stream().allMatch(key -> key.type() == null) || !breaker.allowsAttempt()) {

@@ -26,8 +26,8 @@ final class DirtyKeys {
   private static final int MAX_SMALL_KEY_ELEMENTS = 1_000;
 
   /**
-   * The number of attempts per change. A large key gets a delta, then a delta that includes a
-   * stream's old entries, and then a full copy.
+   * The number of attempts per change. A large key first gets a delta (only the differing
+   * elements), then a delta that includes a stream's old entries, and then a full copy.
    */
   private static final int MAX_ATTEMPTS = 3;
 

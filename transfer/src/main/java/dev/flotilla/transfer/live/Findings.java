@@ -34,7 +34,6 @@ final class Findings {
   /** The keys that could not be copied exactly, each with the reason. */
   final Map<DatabaseKey, String> omissions = new LinkedHashMap<>();
 
-  /** The keys that only the target has. */
   final Set<DatabaseKey> extras = new LinkedHashSet<>();
 
   private final BiConsumer<DatabaseKey, String> omissionListener;

@@ -39,8 +39,9 @@ public final class FlotillaSource extends RedisSource {
   }
 
   /**
-   * Runs DBSIZE on each database. A transaction is acknowledged before its locks are resolved, and
-   * DBSIZE waits for that resolution.
+   * Waits until watches can see all acknowledged writes, by running DBSIZE on each database. A
+   * two-phase commit is acknowledged before its participants apply the writes, and DBSIZE waits for
+   * them.
    */
   @Override
   void awaitAcknowledgedWrites() {

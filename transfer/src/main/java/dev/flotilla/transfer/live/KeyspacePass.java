@@ -159,7 +159,7 @@ final class KeyspacePass {
   }
 
   /**
-   * Deletes the target's keys that the source lacks if pruning is enabled and safe, and otherwise
+   * Deletes the target's keys that the source lacks if that is enabled and safe, and otherwise
    * records them.
    */
   void handleTargetOnlyKeys(int database, List<ByteString> keys) throws InterruptedException {

@@ -52,8 +52,8 @@ public final class RedisChanges implements ChangeFeed {
    */
   private volatile @Nullable ByteString expiringHash;
 
-  // Counted writes without any notification disprove the operator's assertion that notifications
-  // are on.
+  // If the server counts writes but sends no notification, the operator's assertion that
+  // notifications are enabled is wrong.
   private boolean hasCountedWrites;
   private volatile boolean hasReceivedWrites;
   private ServerSample sample = new ServerSample(null, new CommandCounters(Map.of()), false, 0);

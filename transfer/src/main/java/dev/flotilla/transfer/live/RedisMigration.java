@@ -13,12 +13,14 @@ import java.util.stream.IntStream;
 /**
  * Runs a live migration from or to Redis: the initial copy, the replication of changes, and the
  * cutover (a final comparison after the application's writers have stopped). A Redis Cluster has
- * one shard per master; any other server is a single shard.
+ * one shard per master; any other server is a single shard. A shard is verified if all its keys
+ * were compared and no change has been missed since, so that the cutover compares only its changed
+ * keys.
  */
 public final class RedisMigration implements AutoCloseable {
   /**
-   * The names of changed keys may use a tenth of the heap in the feeds, and as much again while
-   * they await copying.
+   * The names of changed keys may use a tenth of the heap in the change feeds, and as much again
+   * while they await copying.
    */
   private static final int HEAP_DIVISOR = 10;
 

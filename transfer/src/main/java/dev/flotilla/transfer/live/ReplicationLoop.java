@@ -8,7 +8,8 @@ import java.util.function.BooleanSupplier;
 
 /**
  * Interleaves, on one thread, a live Redis migration's full scans with rounds that replicate the
- * changes of all shards.
+ * changes of all shards. A scan verifies a shard by comparing all its keys, so that the cutover
+ * (the final comparison, after the writers stop) needs to compare only the changed keys.
  */
 final class ReplicationLoop {
   private static final Duration INTERVAL = Duration.ofMillis(200);

@@ -111,8 +111,8 @@ public final class ShardCopy implements AutoCloseable {
   }
 
   /**
-   * Sets the fast path that writes to Flotilla with the native protocol while client tracking is
-   * off, or null for none.
+   * Sets the fast path that writes to Flotilla with the native protocol, or null for none. The path
+   * is unused while CLIENT TRACKING watches the target for other clients' writes.
    */
   public ShardCopy withDirectWrites(@Nullable DirectWrites writes) {
     directWrites = writes;
@@ -245,6 +245,12 @@ public final class ShardCopy implements AutoCloseable {
     });
   }
 
+  /**
+   * Writes only the elements of a collection that differ in the target.
+   *
+   * @param keepsOldEntries whether a stream's existing entries are known to be unchanged, apart
+   *     from trimming
+   */
   DeltaSync.Result writeDelta(DatabaseKey key, boolean keepsOldEntries)
       throws InterruptedException {
     long outagesBefore = outages;

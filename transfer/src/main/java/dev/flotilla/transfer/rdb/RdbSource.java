@@ -183,6 +183,10 @@ public final class RdbSource implements KeySource {
     }
   }
 
+  /**
+   * Warns about the file's traits: properties found while reading that may make the import
+   * incomplete.
+   */
   private void reportTraits(RdbFileReader reader) {
     if (reader.lacksChecksum()) {
       report.note("warning: the file was saved without a checksum, so damage may not show");

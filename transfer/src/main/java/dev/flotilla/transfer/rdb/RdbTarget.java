@@ -62,6 +62,8 @@ public final class RdbTarget implements KeyTarget {
           header);
       report.countWritten();
       hashesWithExpiringFields += value.hasExpiringFields() ? 1 : 0;
+      // For a few entry sizes, Redis versions disagree on the size of a listpack entry's trailing
+      // length field (backlen).
       if (value.hasAmbiguousBacklen()) {
         report.note(
             "warning: the stream %s has a value of exactly 16,378 or 2,097,146 bytes. Redis 7.0 loads the file, but Redis 8.8 and Valkey 9.1 cannot. For them, use export --redis."

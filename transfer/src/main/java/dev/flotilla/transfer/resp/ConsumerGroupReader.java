@@ -68,6 +68,7 @@ final class ConsumerGroupReader {
       // Entries released by XNACK have no consumer. In a migrated stream a consumer with an empty
       // name owns them, and is skipped here.
       if (!name.isEmpty()) {
+        // The consumer counts as seen just now, and its active time is unset (-1).
         elements.accept(new Element.Consumer(group, name, clockMillis.getAsLong(), -1));
       }
     }

@@ -40,7 +40,10 @@ public final class DeltaSync {
   private final RedisLink target;
   private final RespWriter writer;
   private final ElementHashes sourceHashes = new ElementHashes(MAX_ELEMENTS);
+
+  /** The elements that only the target has. */
   private final List<Element> surplus = new ArrayList<>();
+
   private long surplusBytes;
 
   /**

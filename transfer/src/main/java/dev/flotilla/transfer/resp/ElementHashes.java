@@ -11,7 +11,7 @@ import java.util.Arrays;
 
 /**
  * A compact set of 64-bit hashes of a Redis collection's elements, stored as a sorted array. All
- * hashes must be added, and the set sealed, before any lookup.
+ * hashes must be added and then sorted before any lookup.
  */
 final class ElementHashes {
   private static final Hasher64 HASHER = Hashing.komihash5_0();
@@ -106,7 +106,7 @@ final class ElementHashes {
   }
 
   /**
-   * Returns the hashes, in insertion order unless the set is sealed, or an empty array after an
+   * Returns the hashes, in insertion order unless they were sorted, or an empty array after an
    * overflow.
    */
   long[] toArray() {

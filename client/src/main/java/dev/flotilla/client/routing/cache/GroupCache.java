@@ -26,6 +26,9 @@ final class GroupCache {
    * was sent.
    */
   enum AdvanceResult {
+    /**
+     * The response continues from the cache's position, so only the changed records are dropped.
+     */
     CONTINUES,
     /** The leader did not recognise the cursor, so all records are dropped. */
     RESET,
@@ -37,13 +40,20 @@ final class GroupCache {
     OUTDATED
   }
 
+  /**
+   * A sample of the slots of cache hits, which is sent to the leader so that it can detect hot
+   * slots.
+   */
   final ServedSlots servedSlots;
 
   private final int group;
   private final RecordCache cache;
   private final CacheEvents events;
 
-  /** The leadership reported by the last response, or null before the first. */
+  /**
+   * The leader's voters and its random number for the current term, from the last response, or null
+   * before the first.
+   */
   private @Nullable Leadership leadership;
 
   private long term;
@@ -209,6 +219,10 @@ final class GroupCache {
     return true;
   }
 
+  /**
+   * Converts a fetched record. The change revision also counts changes of only the expiry, and
+   * parts are sub-records, such as a collection's pages.
+   */
   private static CachedRecord recordOf(JournalRecord fetched) {
     return new CachedRecord(
         fetched.getType(),

@@ -59,6 +59,11 @@ final class GroupRollCaller {
 
   final int id;
   final GroupCache groupCache;
+
+  /**
+   * The keys of cache hits, which are reported to a leader that needs them for LRU eviction ({@code
+   * wantsUses}).
+   */
   final ServedKeys served = new ServedKeys();
 
   private final RollCalls rollCalls;
@@ -74,6 +79,7 @@ final class GroupRollCaller {
   private long bypassUntilNanos;
   private long averageRoundNanos;
 
+  /** Whether this group is in the list of groups for which {@link RollCalls} schedules rounds. */
   boolean isActive;
 
   long lastRoundStartNanos;
@@ -81,6 +87,7 @@ final class GroupRollCaller {
   /** The round-trip time to the leader of the last round, or 0 within a data centre. */
   long leaderDistanceNanos;
 
+  /** The maximum age of the records that a stale read may return. */
   long staleBoundNanos = RollCalls.staleBoundNanos(0);
 
   /** The time until which rounds run periodically even if no read waits. */
@@ -232,7 +239,10 @@ final class GroupRollCaller {
       rollCalls.fallBack(lookup);
       return false;
     }
-    // A read's later rounds fetch all its keys, because the hottest keys change in every round.
+    // A speculative record is the unconfirmed result of this balancer's own write. A read's later
+    // rounds fetch all its keys, because the hottest keys change in every round. The exception is
+    // an atomic read of several groups, which needs older records: those cached before it began to
+    // wait.
     return cache.state(address) == RecordCache.State.SPECULATIVE
         || (lookup.rounds > 1 && !lookup.needsOlderRecords);
   }
@@ -280,6 +290,8 @@ final class GroupRollCaller {
     long fillNumber = rollCalls.nextFillNumber();
     GroupCache.AdvanceResult result =
         groupCache.advance(round.cursor, reply, page, fillNumber, round.sentNanos);
+    // Pipelined responses may arrive out of order. An outdated one cannot be ordered relative to
+    // the cache. An overtaken one is behind the cache, so its records are not stored.
     if (result == GroupCache.AdvanceResult.OUTDATED) {
       end(round);
       round.lookups.forEach(rollCalls::fallBack);
@@ -292,6 +304,7 @@ final class GroupRollCaller {
     }
     round.leadership = groupCache.leadership();
     round.term = groupCache.term();
+    // The epoch changes whenever the cache loses its position in the invalidation log and is reset.
     round.logEpoch = groupCache.logEpoch();
     round.leaderHasAnswered = true;
     collectRecords(round);

@@ -40,7 +40,8 @@ final class RecordCache {
 
   private static final State[] STATES = State.values();
 
-  // The offsets of a record's header fields, which its key and value follow. HAS_PARTS is set if
+  // The offsets of a record's header fields, which its key and value follow. CHANGE_REVISION is the
+  // revision of the last change to the value or expiry, or 0 for an absent key. HAS_PARTS is set if
   // the key may have sub-records, such as the pages of a collection.
   private static final int FILL_NUMBER = 0;
   private static final int REVISION = 8;

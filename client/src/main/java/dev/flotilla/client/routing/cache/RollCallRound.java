@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The state of one round of a group's roll call (the balancer's ReadIndex-style quorum check, which
- * confirms the leader and returns the invalidated keys). A round serves the reads that arrived
- * before it was sent.
+ * confirms the leader and returns the keys to invalidate in the balancer's read cache). A round
+ * serves the reads that arrived before it was sent.
  */
 final class RollCallRound {
   private enum ReplyState {
@@ -48,8 +48,8 @@ final class RollCallRound {
     /**
      * Returns whether this reply confirms the leader. The incarnation (a random id that changes
      * when a replica loses its state) must match, because another incarnation does not remember the
-     * votes of the replica that the leader names. A replica that is not yet registered may have
-     * lost its votes too.
+     * votes of the replica that the leader names. A replica whose incarnation the group has not
+     * recorded yet may have lost its votes too.
      */
     private boolean confirms(Voter voter, long leaderTerm) {
       return state == ReplyState.RECEIVED
@@ -61,7 +61,10 @@ final class RollCallRound {
 
   final GroupView.Leader leader;
   final long sentNanos;
+
+  /** The cache's position in the leader's log of invalidated keys when this round was sent. */
   final GroupCache.Cursor cursor;
+
   final List<ByteString> requestedKeys;
   final List<VoterQuery> voterQueries = new ArrayList<>(2);
 

@@ -53,7 +53,8 @@ public final class RollCalls {
   static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
   /**
-   * The interval of the background rounds that let speculative reads see other balancers' writes.
+   * The interval of the background rounds that let speculative reads (unconfirmed reads for a
+   * write, which its commit validates) see other balancers' writes.
    */
   private static final long SPECULATIVE_REFRESH_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
@@ -91,7 +92,13 @@ public final class RollCalls {
   private final byte[] keyBytes = new byte[RecordCache.MAX_KEY_BYTES];
 
   private @Nullable Layout ownersLayout;
+
+  /**
+   * The number of leader responses so far. Each cached record has the number of the response that
+   * brought it.
+   */
   private long fillNumber;
+
   private long reportedBytes;
 
   /** The number of running rounds that must end before the next rounds start. */
@@ -189,6 +196,10 @@ public final class RollCalls {
     return true;
   }
 
+  /**
+   * Samples the slots of cache hits for the leaders, which do not see these reads but must detect
+   * hot slots.
+   */
   private static void countServed(Lookup lookup) {
     for (int i = 0; i < lookup.groups.length; i++) {
       if (lookup.needsRecord(i)) {
@@ -226,7 +237,8 @@ public final class RollCalls {
     if (layout != ownersLayout) {
       ownersLayout = layout;
       Arrays.fill(owners, null);
-      // A group without slots stays: two cursors for one group would mix their records.
+      // A group without slots stays, because a second instance would track the group's
+      // invalidations separately but share its cached records.
       groups.keySet().retainAll(layout.groups().stream().map(GroupView::id).toList());
     }
     return layout;
@@ -265,6 +277,8 @@ public final class RollCalls {
       activate(group);
       lookup.awaitedGroups += group.add(lookup) ? 1 : 0;
     }
+    // Groups are confirmed at different instants, so an atomic read of several may use only records
+    // that were cached before it began to wait.
     lookup.needsOlderRecords = lookup.atomic && lookup.awaitedGroups > 1;
     lookup.fillNumberAtWait = fillNumber;
     lookup.rounds++;

@@ -11,9 +11,10 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Chooses the voters for a roll call (the balancer's ReadIndex-style quorum check, which confirms
- * the leader and returns the invalidated keys). It prefers the nearest voter, and among equally
- * near ones the least recently slow. All groups choose alike, so that their queries share messages.
+ * Chooses the voters for a roll call (the ReadIndex-style quorum check with which a balancer
+ * confirms a group's leader before serving cached reads). It prefers the nearest voter, and among
+ * equally near ones the least recently slow. All groups choose alike, so that their queries share
+ * messages.
  */
 final class VoterSelector {
   private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);

@@ -48,6 +48,7 @@ final class CachedCall extends Lookup {
   }
 
   private void expire() {
+    // No group has responded, so the group id and the term are 0.
     KvAnswer failure =
         KvAnswer.Failed.notApplied(
             0, 0, KvAnswer.FailureCode.TIMEOUT, "the group gave no answer in time");
@@ -95,10 +96,13 @@ final class CachedCall extends Lookup {
     if (!record.isPresent()) {
       return new KvAnswer.Absent(group, term);
     }
+    // A Redis collection is an error, unless the caller has declared that it handles all value
+    // types.
     if (record.type() != ValueType.VALUE_TYPE_STRING && !read.message().getKnowsTypes()) {
       return KvAnswer.Failed.wrongType(group, term, record.type());
     }
     ByteString value = record.value();
+    // groupMillis is the group's clock. The change revision also counts changes of only the expiry.
     return new KvAnswer.Found(
         group,
         term,

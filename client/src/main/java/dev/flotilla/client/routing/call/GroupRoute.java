@@ -44,7 +44,12 @@ final class GroupRoute {
   final Distance distance;
   final LeaderFinder finder;
   final NearReplica near;
+
+  /**
+   * Detects when watches have seen no new log entry for so long that the leader should be checked.
+   */
   final IdlePollDetector polls = new IdlePollDetector();
+
   private final AtomicInteger inFlight = new AtomicInteger();
   private final AtomicLong inFlightBytes = new AtomicLong();
   private final AtomicInteger roundRobin = new AtomicInteger();

@@ -68,7 +68,7 @@ final class RouteCall<A extends GroupAnswer> {
   private volatile RetryState waiting = RetryState.INITIAL;
   private RouterEnvironment.@Nullable Cancellable timer;
 
-  /** Creates a call. A query has no identity; {@code own} is true if the router issued it. */
+  /** Creates a call. The identity (client id and sequence number) is null for a query. */
   RouteCall(
       Router router,
       GroupRoute group,
@@ -266,6 +266,7 @@ final class RouteCall<A extends GroupAnswer> {
       router.events.redirected(group.id);
     }
     if (toWait == RetryReason.KEY_LOCKED) {
+      // A retried read names the lock that blocked it, so that later locks cannot starve it.
       body = request.encodeAfterLock(body, reply);
     }
     if (toWait != null) {
@@ -278,9 +279,9 @@ final class RouteCall<A extends GroupAnswer> {
   }
 
   /**
-   * SESSION_EXPIRED means that this attempt had no effect and that earlier ones are forgotten. With
-   * the router's own identity all earlier attempts are known: if none is unknown, the command had
-   * no effect.
+   * Returns whether a command that got SESSION_EXPIRED certainly had no effect. This attempt had
+   * none, and the group has forgotten earlier ones. If the router assigned the sequence number, it
+   * knows all earlier attempts, so it suffices that none is unknown.
    */
   private synchronized boolean certainlyExpiredUnapplied(A answer) {
     return session != null
@@ -444,6 +445,7 @@ final class RouteCall<A extends GroupAnswer> {
     retry(suspected, true, RetryReason.NODE_LOST, "the leader was deposed");
   }
 
+  /** Checks the leader if the long polls of watches have seen no new log entry for a while. */
   private void pollEnded(long index) {
     if (request.op() == Op.MVCC_WATCH
         && group.polls.onPollEnded(index, router.now())

@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
  * The router's layout (the groups, their members and the owner of each slot), with one {@link
  * GroupRoute} per group. Both are replaced together, so a request reads them without a lock and
  * always finds a route for the owner of its slot. The layout also has the feature level (the
- * cluster-wide version that enables new formats).
+ * cluster-wide version that enables new formats), and says whether moves (slot migrations) are
+ * allowed.
  */
 final class RouteTable implements LiveLayout {
   /** A layout and its routes, in ascending order of group id. */
@@ -182,6 +183,7 @@ final class RouteTable implements LiveLayout {
       List<Member> members =
           route.members.members().stream().map(this::withConfiguredAddress).toList();
       int slots = layout.slots().slotCount(route.id);
+      // A layout includes neither the leader nor the term.
       groups.add(new GroupView(route.id, route.name, route.kind, null, 0, slots, members));
     }
     nodes.setAddresses(addresses);

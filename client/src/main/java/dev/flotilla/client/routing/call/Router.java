@@ -247,6 +247,10 @@ public final class Router implements KvService, MvccService, LiveLayout {
     return transactions.close();
   }
 
+  /**
+   * Checks that a keyspace accepts writes by committing a tick, which only advances its clock.
+   * Success is reported as an empty write result.
+   */
   private CompletableFuture<KvAnswer> probeKeyspace(GroupRoute route, CallOptions call) {
     Command tick = Command.newBuilder().setTick(Tick.getDefaultInstance()).build();
     return execute(new MvccRequest.Execute(route.id, tick), call)

@@ -9,10 +9,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Estimates the round-trip time to the farthest of some nodes, or 0 within a data centre; see
- * {@link RoundTrip#distance}. A request to a leader among them takes at most about twice that time,
- * including the leader's round trip to a majority. Thread-safe, and cheap enough to call for each
- * request.
+ * Estimates the wide-area round-trip time (RTT) to the farthest of some nodes, or 0 within a data
+ * centre; see {@link RoundTrip#distance}. A request to a leader among them takes at most about
+ * twice that time, including the leader's round trip to a majority. Thread-safe, and cheap enough
+ * to call for each request.
  */
 public final class Distance {
   private static final long CACHE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);

@@ -138,8 +138,9 @@ public sealed interface KvAnswer extends GroupAnswer {
     }
 
     /**
-     * Returns a result in the form that its operation has outside a transaction. A check is {@link
-     * Written}. The clock of a {@link Found} is 0, so its expiry is the time that was left.
+     * Returns a result in the form that its operation has outside a transaction. An operation that
+     * only checks a condition yields {@link Written}. The clock of a {@link Found} is 0, so its
+     * expiry is the time that was left.
      */
     public KvAnswer answer(int index, Command op) {
       CommandResult result = results.get(index);
@@ -174,8 +175,9 @@ public sealed interface KvAnswer extends GroupAnswer {
   }
 
   /**
-   * A transaction had no effect, because an older batch of commands has reserved a key that it
-   * writes. Only a transaction that itself carries a reservation gets this response.
+   * A transaction had no effect, because an older writer has a reservation (an advisory hold on a
+   * contended key) for a key that it writes. Only a transaction that itself carries a reservation
+   * gets this response.
    */
   record KeyReserved(int group, long term) implements KvAnswer {
     @Override

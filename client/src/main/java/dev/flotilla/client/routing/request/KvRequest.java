@@ -128,7 +128,10 @@ public sealed interface KvRequest {
       return new Read(Query.newBuilder().setGet(get).build(), consistency);
     }
 
-    /** Reads the revisions and the expiry of a key of any type. */
+    /**
+     * Reads the revisions and the expiry of a key. {@code knowsTypes} makes the group accept a key
+     * of any type, including a Redis collection.
+     */
     public static Read withoutValue(ByteString key, Consistency consistency) {
       Query.Builder get = Query.newBuilder().setGet(Get.newBuilder().setKey(key));
       return new Read(get.setKnowsTypes(true).build(), consistency);
@@ -191,9 +194,10 @@ public sealed interface KvRequest {
    *     #needsHigherLimit}
    * @param outcomeOnly whether no results are stored for deduplication, so that a retry gets none.
    *     In return the transaction may have {@link TxnLimits#MAX_OPS} operations
-   * @param reservation the reservation ("claim" on the wire) of a batch of commands that reads keys
-   *     in order to write them. A snapshot reserves its keys. A transaction with writes yields to
-   *     older reservations, so the response may be {@link KvAnswer.KeyReserved}
+   * @param reservation the advisory hold on contended keys ("claim" on the wire) of a batch of
+   *     Redis commands that reads keys in order to write them. A snapshot reserves its keys. A
+   *     transaction with writes yields to older reservations, so the response may be {@link
+   *     KvAnswer.KeyReserved}
    */
   record Txn(
       List<Command> ops,
@@ -417,6 +421,7 @@ public sealed interface KvRequest {
 
     @Override
     public List<KeyRangeAccess> uses() {
+      // A scan needs the read permission, but not the write permission.
       return List.of(new KeyRangeAccess(range, true, false));
     }
 

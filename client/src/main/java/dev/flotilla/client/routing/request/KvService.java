@@ -21,8 +21,8 @@ public interface KvService {
   /**
    * Starts independent requests together. Each has its own answer, as from {@link #execute}.
    *
-   * @param options if these have an identity, the requests use consecutive sequence numbers
-   *     starting with its number
+   * @param options if these have an identity (a client id and sequence number for deduplication),
+   *     the requests use consecutive sequence numbers starting with its number
    * @return the responses, in the order of the requests
    */
   default List<CompletableFuture<KvAnswer>> executeAll(
@@ -50,8 +50,9 @@ public interface KvService {
   }
 
   /**
-   * Sends one request of a large transaction that the caller coordinates. Only a router supports
-   * this.
+   * Sends one step (a request of a two-phase commit) of a transaction that is too large for one log
+   * entry, and that the caller coordinates. Only a router supports this. The default failure has no
+   * group or term.
    */
   default CompletableFuture<GroupAnswer> executeStep(StepRequest step, CallOptions options) {
     return CompletableFuture.completedFuture(

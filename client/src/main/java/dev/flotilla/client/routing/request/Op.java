@@ -23,7 +23,7 @@ public final class Op {
   /** A transaction without writes. */
   public static final Op SNAPSHOT = new Op("snapshot", false);
 
-  // Sent only by the control plane.
+  // Requests that are already encoded and opaque to the router. Only the control plane sends them.
   static final Op RAW_COMMAND = new Op("raw_command", true);
   static final Op RAW_QUERY = new Op("raw_query", false);
 
@@ -51,7 +51,10 @@ public final class Op {
     return QUERIES.get(operation.ordinal());
   }
 
-  /** Returns the operations that users' requests cause, which have metrics. */
+  /**
+   * Returns the operations that users' requests cause, which have metrics. They include the tick,
+   * the write without a key that health checks send.
+   */
   public static List<Op> measured() {
     List<Op> measured = new ArrayList<>();
     Stream.of(CommandOperation.values())

@@ -39,7 +39,8 @@ public final class Refusals {
     CommandOperation operation = CommandOperation.of(op);
     String reason = reason(failed.cause());
     if (failed.cause() instanceof KvAnswer.ConditionFailed condition && condition.revision() != 0) {
-      // The revision alone would not explain these two conditions.
+      // The revision alone would not explain these two conditions. The change revision also rises
+      // when only the TTL changes.
       if (operation.condition(op).hasChangeRevisionIs()) {
         reason = "the key has changed; its revision is " + condition.revision();
       } else if (operation.condition(op).hasAbsent()) {

@@ -78,6 +78,8 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
       case KvRequest.Read read when read.consistency() == Consistency.STALE ->
           read.message().toBuilder().setIgnoresLocks(true).build().toByteString();
       case KvRequest.Read read -> read.message().toByteString();
+      // The infix is a substring filter on keys. followsMoves and knowsTypes declare that the
+      // caller handles slot migrations and Redis collections.
       case KvRequest.Scan scan ->
           Query.newBuilder()
               .setList(
@@ -98,6 +100,7 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
       case KvRequest.Count count -> count.message().toByteString();
       case KvRequest.DueKeys due -> due.message().toByteString();
       case KvRequest.Sizes sizes -> sizes.message().toByteString();
+      // A health probe commits a tick, which only advances the group's clock.
       case KvRequest.Probe unused ->
           encodeWithIdentity(Command.newBuilder().setTick(Tick.getDefaultInstance()), identity);
       case KvRequest.Txn unused -> throw txnUnsupported();
@@ -117,9 +120,9 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
   }
 
   /**
-   * Adds to a read the first lock that blocked it in a slot. The read then ignores later locks, and
-   * so cannot starve. That is safe because their transactions had not committed when the read
-   * began.
+   * Adds to a read the first lock that blocked it in a slot ({@code metLock}). The read then
+   * ignores later locks, and so cannot starve. That is safe because their transactions had not
+   * committed when the read began.
    */
   @Override
   public ByteString encodeAfterLock(ByteString sent, Reply reply) {
@@ -168,6 +171,7 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
     long revision = 0;
     long expiresAtMillis = 0;
     long clockMillis = 0;
+    // The revision of the last change to the value or the expiry.
     long changeRevision = 0;
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
       switch (WireFormat.getTagFieldNumber(tag)) {
@@ -229,6 +233,11 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
     };
   }
 
+  /**
+   * Decodes a query's result. Due keys are Redis hashes with expired fields. The epoch is the slot
+   * table version of the group's last slot migration, and "frozen" means that slots are omitted
+   * because a migration is handing them over.
+   */
   private static KvAnswer decodeQuery(int group, long term, QueryResult result) {
     if (result.hasDueKeys()) {
       return new KvAnswer.DueKeys(group, term, result.getDueKeys());
@@ -251,6 +260,10 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
     };
   }
 
+  /**
+   * Decodes a page of a scan. {@code messagesPerDelete} estimates the watch messages that deleting
+   * one of its keys would cause.
+   */
   private static KvAnswer decodeKeys(int group, long term, QueryResult result) {
     java.util.List<KvAnswer.Key> keys = new ArrayList<>(result.getKeysCount());
     for (KeyInfo key : result.getKeysList()) {

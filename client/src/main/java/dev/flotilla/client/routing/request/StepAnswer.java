@@ -22,8 +22,8 @@ public record StepAnswer(
   }
 
   /**
-   * Returns whether the leader rejected this request because an older batch of commands has
-   * reserved a key ("claimed" on the wire).
+   * Returns whether the leader rejected this request because an older writer has a reservation (an
+   * advisory hold on a contended key, "claim" on the wire).
    */
   public boolean isKeyReserved() {
     return result.getStatus() == Status.STATUS_CLAIMED;
@@ -33,6 +33,7 @@ public record StepAnswer(
   public @Nullable RetryReason retryReason() {
     return switch (result.getStatus()) {
       case STATUS_WRONG_SHARD -> RetryReason.WRONG_SHARD;
+      // A locked key and a migrating slot share one status on the wire.
       case STATUS_SLOT_MOVING ->
           result.hasLocked() ? RetryReason.KEY_LOCKED : RetryReason.SLOT_MOVING;
       case STATUS_TOO_MANY_LOCKS -> RetryReason.OVERLOADED;

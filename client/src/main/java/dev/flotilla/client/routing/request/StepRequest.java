@@ -73,6 +73,8 @@ public record StepRequest(Op op, int slot, ByteString body, boolean largeAnswer)
       CommandResult result = CommandResult.parseFrom(reply.getResult());
       return new StepAnswer(group, reply.getTerm(), result, List.of(), false);
     }
+    // For a snapshot read, "evaluated" holds the operations' results, and the stamps are the keys'
+    // versions, which a second read compares.
     QueryResult read = QueryResult.parseFrom(reply.getResult());
     CommandResult result =
         read.getStatus() == Status.STATUS_OK && read.hasEvaluated()

@@ -13,14 +13,15 @@ public interface TxnService {
   TxnService NONE =
       (txn, options) ->
           CompletableFuture.completedFuture(
+              // No group is involved, so the group id and the term are 0.
               KvAnswer.Failed.notApplied(
                   0, 0, FailureCode.INTERNAL, "this router was made without a coordinator"));
 
   /**
    * Executes a transaction.
    *
-   * @param options the options, with a non-zero timeout. If they have no identity, the router
-   *     assigns the sequence number
+   * @param options the options, with a non-zero timeout. If they have no client id and sequence
+   *     number for deduplication, the router assigns them
    */
   CompletableFuture<KvAnswer> execute(KvRequest.Txn txn, CallOptions options);
 

@@ -20,6 +20,7 @@ final class TxnValidation {
    * is none.
    */
   static @Nullable OpFailed validate(KvRequest.Txn txn, int maxBytes) {
+    // A transaction may be larger if only its outcome, not each result, is stored for retries.
     int maxOps = txn.outcomeOnly() ? TxnLimits.MAX_OPS : TxnLimits.MAX_PUBLIC_OPS;
     if (txn.ops().size() > maxOps) {
       return opFailed(
@@ -53,17 +54,21 @@ final class TxnValidation {
     if (!operation.isAllowedInTransaction()) {
       return "a transaction cannot have the operation " + operation.label();
     }
+    // Only these two modes, in which the router or the caller orders transactions that share keys,
+    // allow writes.
     if (mode != Mode.QUEUED && mode != Mode.ORDERED && !operation.isReadOnly()) {
       return "a read cannot have the operation " + operation.label();
     }
     if (operation.key(op).isEmpty()) {
       return "the key is empty";
     }
+    // The restored revision is the one that an import gives a key.
     return op.getPut().getRestoredRevision() != 0
         ? "a transaction cannot restore a revision"
         : null;
   }
 
+  /** Returns a failure whose group id and term are 0, because no group was contacted. */
   private static OpFailed opFailed(int op, FailureCode code, String message) {
     return new OpFailed(0, 0, op, KvAnswer.Failed.notApplied(0, 0, code, message));
   }

@@ -76,7 +76,8 @@ public final class MergingScan implements PagedScan {
     }
     int groups = groupsOf(scan.range(), service.slots()).size();
     int keysPerGroup = withMargin(scan.limit() / groups, scan.limit());
-    // Filling a page with rare matches could take longer than the timeout.
+    // The infix is a substring filter on keys. Filling a page with rare matches could take longer
+    // than the timeout.
     int rounds = scan.infix().isEmpty() ? MAX_ROUNDS : 1;
     return new Page(scan, options, groups, skipNanos).runRound(scan.range(), keysPerGroup, rounds);
   }
@@ -121,6 +122,10 @@ public final class MergingScan implements PagedScan {
     private final long startNanos = ticker.nanoTime();
     private final List<Key> keys = new ArrayList<>();
     private long bytes;
+
+    /**
+     * The groups' highest estimate of the watch messages that deleting one listed key would cause.
+     */
     private int messagesPerDelete;
 
     Page(KvRequest.Scan scan, CallOptions options, int groups, long skipNanos) {
@@ -154,6 +159,10 @@ public final class MergingScan implements PagedScan {
           });
     }
 
+    /**
+     * Returns the merged page. It has no group or term (0), the initial slot table version (1), and
+     * omits no migrating slots.
+     */
     private KvAnswer pageEndingBefore(@Nullable ByteString next) {
       return new KvAnswer.Keys(
           0, 0, keys, next == null ? null : shortenCursor(next), 1, false, messagesPerDelete);
@@ -226,6 +235,8 @@ public final class MergingScan implements PagedScan {
 
       @Override
       public boolean isValidAt(KvAnswer answer, long epoch) {
+        // The epoch is a slot table version. A frozen page omits slots that a migration is handing
+        // over.
         return answer instanceof KvAnswer.Keys page && page.epoch() == epoch && !page.frozen();
       }
 

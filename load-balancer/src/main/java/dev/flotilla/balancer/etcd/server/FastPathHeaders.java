@@ -17,6 +17,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The parsed HTTP/2 headers of an etcd call that is eligible for {@link GrpcFastPath}, the fast
  * path that bypasses grpc-java.
+ *
+ * @param needsLeader whether the call fails instead of waiting while there is no leader
  */
 record FastPathHeaders(
     FastPathCall.Method<?> method,

@@ -96,6 +96,7 @@ final class JsonGateway {
     boolean longLived =
         AdmissionInterceptor.isLongLived(method)
             && !method.equals(LeaseGrpc.getLeaseKeepAliveMethod());
+    // Admission control limits long-lived calls separately from ordinary operations.
     if (longLived && !request.permit().countAs(RequestKind.WAITING)) {
       return CompletableFuture.completedFuture(
           JsonErrors.response(AdmissionInterceptor.TOO_MANY_REQUESTS));

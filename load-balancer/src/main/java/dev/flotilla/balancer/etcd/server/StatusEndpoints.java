@@ -30,6 +30,10 @@ final class StatusEndpoints {
         getRoute("/metrics", Privilege.OBSERVE, _ -> metrics(etcd)));
   }
 
+  /**
+   * Returns a GET route that takes no body, and does not count against the limit on data
+   * operations.
+   */
   private static Route getRoute(String path, Privilege privilege, Handler.Async handler) {
     return new Route("GET", path, 0, false, privilege, handler, JsonErrors::of);
   }

@@ -236,6 +236,8 @@ final class BaseLibrary {
   private static Object load(LuaArguments arguments) {
     LuaFunction reader = arguments.function(1);
     LuaMachine machine = arguments.machine();
+    // No Lua value references the buffer, so a measurement of the script's live memory would miss
+    // it.
     return machine.withMeasurementPaused(() -> {
       LuaBuffer source = new LuaBuffer(machine.budget());
       while (true) {

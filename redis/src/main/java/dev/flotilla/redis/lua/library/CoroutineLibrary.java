@@ -9,7 +9,7 @@ import dev.flotilla.redis.lua.vm.LuaError;
 import dev.flotilla.redis.lua.vm.LuaTable;
 import dev.flotilla.redis.lua.vm.LuaValues;
 
-/** Implements the Lua 5.1 library {@code coroutineArgument} for Redis scripts. */
+/** Implements Lua 5.1's coroutine library for Redis scripts. */
 final class CoroutineLibrary {
   private CoroutineLibrary() {}
 

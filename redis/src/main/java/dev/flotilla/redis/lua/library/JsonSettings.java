@@ -10,8 +10,8 @@ import java.util.List;
  */
 final class JsonSettings {
   /**
-   * The hard limit on the nesting depth, which no setting can raise. The limit bounds the
-   * encoder's and the decoder's stacks of open tables, even for a table that contains itself.
+   * The hard limit on the nesting depth, which no setting can raise. The limit bounds the encoder's
+   * and the decoder's stacks of open tables, even for a table that contains itself.
    */
   static final int MAX_DEPTH = 1000;
 
@@ -22,12 +22,26 @@ final class JsonSettings {
   static final int ON = 1;
 
   int sparseConvert = OFF;
+
+  /**
+   * An array is excessively sparse if its largest index exceeds both {@link #sparseSafe} and this
+   * multiple of its item count. A ratio of 0 disables the check.
+   */
   int sparseRatio = 2;
+
   int sparseSafe = 10;
   int encodeDepth = MAX_DEPTH;
   int decodeDepth = MAX_DEPTH;
   int precision = LuaNumbers.DIGITS;
+
+  /**
+   * The value of {@code encode_keep_buffer}, which scripts can set and read but which has no
+   * effect.
+   */
   int keepBuffer = ON;
+
+  /** Whether NaN and infinities are rejected ("off"), printed ("on") or encoded as null. */
   int encodeInvalid = OFF;
+
   int decodeInvalid = ON;
 }

@@ -22,6 +22,7 @@ record LoadingHost(boolean mustBeBrief, RedisRelease release) implements ScriptH
     return false;
   }
 
+  /** Returns 0, because no command has used any of the script's CPU budget. */
   @Override
   public long commandSteps() {
     return 0;
@@ -32,6 +33,9 @@ record LoadingHost(boolean mustBeBrief, RedisRelease release) implements ScriptH
     return 0;
   }
 
+  /**
+   * Returns false, because loading reads no keys, and so never has to be repeated for missing data.
+   */
   @Override
   public boolean isDiscarded() {
     return false;

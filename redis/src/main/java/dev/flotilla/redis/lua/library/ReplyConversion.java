@@ -52,6 +52,7 @@ final class ReplyConversion {
         content.set("format", verbatim.format());
         yield singleFieldTable(budget, "verbatim_string", content);
       }
+      // Reply.forVersion has already replaced these protocol-dependent types.
       case Reply.Pairs _, Reply.Versioned _ -> throw new IllegalStateException("not converted");
     };
   }

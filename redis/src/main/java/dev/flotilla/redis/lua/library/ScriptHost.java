@@ -40,6 +40,10 @@ public interface ScriptHost {
   /** Returns the Redis release that {@code redis.REDIS_VERSION} reports. */
   RedisRelease release();
 
+  /**
+   * Returns the memory limits of the job (the command or MULTI) that runs the script. A job that
+   * exceeds the ordinary limits is rerun with larger ones.
+   */
   default JobLimits limits() {
     return JobLimits.ORDINARY;
   }

@@ -31,7 +31,10 @@ public final class ScriptRun extends LuaMachine {
   /** The maximum number of values that a library function may return, as in Redis. */
   static final int MAX_RESULTS = 7999;
 
-  /** The start of the object IDs of a run. Lower IDs belong to the shared library objects. */
+  /**
+   * The start of the object IDs of a run, which substitute for the addresses of tables and
+   * functions. Lower IDs belong to the shared library objects.
+   */
   private static final int FIRST_ID = 0x10000;
 
   /**
@@ -242,8 +245,8 @@ public final class ScriptRun extends LuaMachine {
 
   private void limitStepsIfDiscarded() {
     if (host.isDiscarded()) {
-      // A script that runs as a large transaction must discover hundreds of thousands of keys in a
-      // few runs.
+      // A large script (one that exceeded the ordinary limits, and is rerun with its keys locked)
+      // must discover hundreds of thousands of keys in a few runs.
       budget()
           .capRemainingSteps(host.limits().isLarge() ? LuaBudget.BASE_STEPS : DISCARDED_RUN_STEPS);
     }

@@ -186,6 +186,10 @@ final class StringLibrary {
     return new LuaBuiltin(arguments.budget(), iterator, text, pattern);
   }
 
+  /**
+   * Implements {@code string.gsub}. The caller must pause the measurement of live memory, which
+   * would miss the result buffer.
+   */
   private static Object gsub(LuaArguments arguments) {
     String text = arguments.text(1);
     LuaPattern matcher = new LuaPattern(arguments.machine(), text, arguments.text(2), true);

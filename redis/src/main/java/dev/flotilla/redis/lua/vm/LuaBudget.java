@@ -41,7 +41,10 @@ public final class LuaBudget {
   private int lastId;
   private int measurements;
 
-  /** Creates a budget that assigns object IDs starting after {@code lastId}. */
+  /**
+   * Creates a budget that assigns object IDs (deterministic substitutes for addresses) starting
+   * after {@code lastId}.
+   */
   public LuaBudget(int lastId) {
     this.firstId = lastId + 1;
     this.lastId = lastId;

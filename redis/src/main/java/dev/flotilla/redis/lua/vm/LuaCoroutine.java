@@ -14,6 +14,10 @@ public final class LuaCoroutine extends LuaObject {
 
   private final LuaClosure body;
   private String status = "suspended";
+
+  /**
+   * The depth of nested Java calls at the last resume. The coroutine can yield only at this depth.
+   */
   private int nesting;
 
   /** The coroutine's top frame while it is suspended, or its resumer's top frame while it runs. */

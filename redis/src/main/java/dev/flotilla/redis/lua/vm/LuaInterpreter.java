@@ -209,6 +209,7 @@ final class LuaInterpreter {
     return index < Lua.BITRK ? registers[index] : constants[index - Lua.BITRK];
   }
 
+  /** Returns the operand number by which an error message finds the name of an upvalue. */
   private static int upvalueOperand(int index) {
     return LuaVariable.FIRST_UPVALUE + index;
   }

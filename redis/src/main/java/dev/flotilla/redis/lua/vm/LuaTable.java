@@ -194,8 +194,8 @@ public final class LuaTable extends LuaObject {
   }
 
   /**
-   * Converts a stored value to a Lua value. A {@link ByteString} becomes a new string each time it
-   * is read.
+   * Converts a stored value to a Lua value. A {@link ByteString} (a script argument that is copied
+   * lazily) becomes a new string each time it is read.
    */
   private Object toLuaValue(Object stored) {
     if (stored instanceof ByteString bytes) {

@@ -172,8 +172,9 @@ final class Format1Log {
   }
 
   /**
-   * Applies a group's checkpoint record. The WAL's first checkpoint initializes the group, and each
-   * later one must agree with the records replayed before it.
+   * Applies a group's checkpoint record, which restates its base, last index and hard state. The
+   * WAL's first checkpoint initializes the group, and each later one must agree with the records
+   * replayed before it.
    */
   private void applyCheckpoint(int id, ByteBuffer record) throws IOException {
     long lastIndex = record.getLong();

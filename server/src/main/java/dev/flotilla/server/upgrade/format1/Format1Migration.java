@@ -91,6 +91,8 @@ public final class Format1Migration {
       } catch (IOException | RuntimeException e) {
         throw migrationFailure(e);
       }
+      // Commit by raising the format and the feature level (the cluster-wide version) to those of
+      // release 0.2.
       identity.get().raise(Levels.V0_2, Levels.V0_2);
     }
     if (disk.exists(STAGING)) {
@@ -127,6 +129,7 @@ public final class Format1Migration {
           bootstrapGroup(group, wal, owner);
         }
         wal.sync();
+        // Append a record that proves to recovery that the sync completed.
         wal.seal();
       }
     }
@@ -138,6 +141,8 @@ public final class Format1Migration {
       throw new IOException("the state in " + directory + " is marked as damaged");
     }
     try (KvEngine old = engines.apply(directory + "/state")) {
+      // The log was compacted beyond the state (its base is the compaction point), so a snapshot
+      // must fill the gap.
       if (log.isPresent() && log.get().base.index() > Format1State.appliedIndex(old)) {
         snapshotFor(log.get(), directory + "/snapshots").ifPresent(old::install);
       }
@@ -189,8 +194,8 @@ public final class Format1Migration {
   }
 
   /**
-   * Creates this node's replica of a group that format 1 did not have, if the node is one of the
-   * group's initial voters.
+   * Creates this node's replica of an etcd-style ({@code MVCC}) group, which format 1 did not have,
+   * if the node is one of the group's initial voters.
    */
   private void bootstrapGroup(ClusterConfig.Group group, WriteAheadLog wal, LogIdentity owner)
       throws IOException {
@@ -223,6 +228,7 @@ public final class Format1Migration {
 
   private void replaceOldFiles() throws IOException {
     replace(WAL);
+    // The ballast file only reserves disk space.
     disk.delete(WAL + ".ballast");
     for (String name : disk.list(staged(GROUPS))) {
       String directory = GROUPS + "/" + name;

@@ -40,6 +40,8 @@ final class Format1State {
   private static final int ORDERED_INDEX_PREFIX = 0xFFFD;
 
   private static final byte[] EMPTY = new byte[0];
+
+  /** The key of the header record, whose digest is the sum of the hashes of the slots' records. */
   private static final byte[] HEADER = RecordKeys.group(0x00);
 
   /**
@@ -128,6 +130,7 @@ final class Format1State {
   }
 
   private void convert(byte[] key, byte[] value) {
+    // A key's two-byte prefix denotes a slot, the expiry index, or the group's own metadata.
     int keyPrefix = RecordKeys.area(key);
     if (keyPrefix == RecordKeys.EXPIRY) {
       put(key, value);
@@ -178,6 +181,7 @@ final class Format1State {
       session.writeNumber(old.readNumber());
       byte[] result =
           new RecordWriter(12).writeByte(old.readByte()).writeNumber(old.readNumber()).toArray();
+      // The fingerprint is a hash of the command, which format 1 did not store.
       byte[] stored = new ExecutedCommand(ExecutedCommand.NO_FINGERPRINT, result).encode();
       session.writeNumber(stored.length).writeBytes(stored);
     }

@@ -34,7 +34,9 @@ import org.jspecify.annotations.Nullable;
  * enforces is the number of keys that expire per log entry, and it does not validate transactions.
  */
 public final class MvccModel {
+  /** The time by which a lease outlives its TTL. */
   private static final long LEASE_GRACE_MILLIS = 500;
+
   private static final Comparator<ByteString> BYTE_ORDER =
       ByteString.unsignedLexicographicalComparator();
 
@@ -211,6 +213,7 @@ public final class MvccModel {
           }
         }
         case CONFIGURE -> {
+          // "Step" is the wire name of the cleanup batch size.
           expiryBatchKeys = command.getConfigure().getSettings().getStep();
           minLeaseSeconds = command.getConfigure().getSettings().getMinLeaseSeconds();
           keepRevisions = command.getConfigure().getSettings().getKeepRevisions();

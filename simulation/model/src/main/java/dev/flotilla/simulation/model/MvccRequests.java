@@ -97,6 +97,7 @@ public final class MvccRequests {
     return Command.newBuilder().setRenewLeases(renew).build();
   }
 
+  /** Returns a no-op command, whose log entry advances the store's clock so that leases expire. */
   public static Command tick() {
     return Command.newBuilder().setTick(Tick.getDefaultInstance()).build();
   }
